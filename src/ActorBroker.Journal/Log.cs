@@ -12,32 +12,22 @@ internal static partial class Log
         "{Directory} is offline until it is reopened: a write or flush failed, leaving the on-disk state unknown")]
     public static partial void Offline(ILogger logger, Exception cause, string directory);
 
-    [LoggerMessage(1003, LogLevel.Warning,
-        "{File}: truncated from {Total} to {Valid} bytes because the remaining bytes are not a valid batch")]
-    public static partial void TailTruncated(ILogger logger, string file, long valid, long total);
+    [LoggerMessage(1003, LogLevel.Warning, "{File}: truncating at offset {LogEnd}, because no intact batch continues the log there")]
+    public static partial void TailTruncated(ILogger logger, string file, long logEnd);
 
-    [LoggerMessage(1004, LogLevel.Warning, "{File}: deleted because the log now ends before this segment, at offset {LogEnd}")]
-    public static partial void SegmentDropped(ILogger logger, string file, long logEnd);
+    [LoggerMessage(1005, LogLevel.Warning, "{File} is corrupt or incomplete; rebuilding it from the batches")]
+    public static partial void Rebuilds(ILogger logger, string file);
 
-    [LoggerMessage(1005, LogLevel.Warning, "{File}: an index is missing or does not match the log; rebuilding both indexes")]
-    public static partial void IndexesRebuilt(ILogger logger, string file);
+    [LoggerMessage(1006, LogLevel.Information, "{File}: removed because it is not part of the log")]
+    public static partial void FileRemoved(ILogger logger, string file);
 
-    [LoggerMessage(1006, LogLevel.Information, "{File}: removed because {Reason}")]
-    public static partial void FileRemoved(ILogger logger, string file, string reason);
-
-    [LoggerMessage(1007, LogLevel.Error,
-        "{Directory}: the checkpointed log start offset {Checkpointed} is inconsistent with the log files. Starting the log at {First}; "
-        + "deleted records may reappear")]
-    public static partial void EndsBeforeStart(ILogger logger, string directory, long checkpointed, long first);
+    [LoggerMessage(1007, LogLevel.Warning, "{Directory}: a copy of the manifest is corrupt or outdated; rewriting it from {Source}")]
+    public static partial void ManifestDamaged(ILogger logger, string directory, string source);
 
     [LoggerMessage(1008, LogLevel.Error,
         "{Directory}: the records from offset {LogEnd} up to {Flushed} are lost. They were flushed before the last shutdown, so files have "
         + "since been removed or corrupted")]
     public static partial void FlushedIsLost(ILogger logger, string directory, long logEnd, long flushed);
-
-    [LoggerMessage(1009, LogLevel.Debug,
-        "{Directory}: recovered offsets {LogStart} to {LogEnd} after an unclean shutdown, reading {Segments} segment(s)")]
-    public static partial void Recovered(ILogger logger, string directory, long logStart, long logEnd, int segments);
 
     [LoggerMessage(1010, LogLevel.Warning, "{File} is corrupt; {Instead}")]
     public static partial void CheckpointDamaged(ILogger logger, string file, string instead);

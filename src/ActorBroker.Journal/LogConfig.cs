@@ -21,12 +21,6 @@ internal sealed record LogConfig
     /// together.</summary>
     public long SegmentJitterMs { get; init; }
 
-    /// <summary>A segment's index has at most this size (<c>segment.index.bytes</c>).</summary>
-    public int SegmentIndexBytes { get; init; } = 10 << 20;
-
-    /// <summary>The log has this many bytes between two index entries (<c>index.interval.bytes</c>).</summary>
-    public int IndexIntervalBytes { get; init; } = 4096;
-
     /// <summary>The value of <c>retention.ms</c>, or -1 for no limit.</summary>
     public long RetentionMs { get; init; } = 7 * 24 * 3600 * 1000L;
 
@@ -106,9 +100,6 @@ internal sealed record LogConfig
 
     /// <summary>The partition has other replicas, from which corrupt offsets can be repaired.</summary>
     public bool IsReplicated { get; init; }
-
-    /// <summary>The partition's leader epoch when the log is opened, or null. Recovery uses it to recognize a corrupt epoch.</summary>
-    public Epoch? HighestEpoch { get; init; }
 
     /// <summary>A producer id expires after this idle time (the broker's <c>producer.id.expiration.ms</c>).</summary>
     public long ProducerIdExpirationMs { get; init; } = 24 * 3600 * 1000L;

@@ -1,6 +1,5 @@
-using ActorBroker.Journal.Checkpoints;
-using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 
@@ -22,20 +21,17 @@ internal sealed class PendingFlush
         UpTo = upTo;
     }
 
-    /// <summary>The log's end at <see cref="PartitionLog.BeginFlush"/>, or zero for a step of write-back.</summary>
+    /// <summary>The log's end at <see cref="LogFlushes.Begin"/>, or zero for a step of write-back.</summary>
     public Offset UpTo { get; }
 
     public bool IsDone { get; private set; }
 
     public LogStorageException? Failure { get; private set; }
 
-    /// <summary>The epochs are null if their file needs no flush.</summary>
-    internal LeaderEpochCache? Epochs { get; init; }
-
     internal bool FlushesNames { get; init; }
 
-    /// <summary>The mark to raise after the flush, with its generation when the flush began. Null if the flush raises none.</summary>
-    internal (FlushedMark Mark, int Generation)? Flushed { get; init; }
+    /// <summary>The file that gets the <see cref="FlushedMark"/> after the flush, or null.</summary>
+    internal FrameFile? Marked { get; set; }
 
     internal WriteBackStep? Step { get; init; }
 
@@ -87,17 +83,11 @@ internal sealed class PendingFlush
         }
     }
 
-    /// <summary>The flush covers the end of a segment. If the mark were lost, damage there would look like a torn write, and recovery would
-    /// drop all later segments.</summary>
-    internal bool ClosesSegment { get; init; }
-
     private void FlushAll()
     {
         // A step is not worth a file handle, and a failure to get one would take the log offline.
         if (Step is { File.IsOpen: true } step) WriteInPieces(step);
         foreach (var file in _written) Do(file, static (shared, _) => shared.Flush());
-        Epochs?.Flush();
-        _progressed?.Invoke();
         if (FlushesNames) _files.FlushDirectory(_directory);
         _progressed?.Invoke();
         RaiseMark();
@@ -108,7 +98,7 @@ internal sealed class PendingFlush
     {
         try
         {
-            if (Flushed is var (mark, generation)) mark.Raise(UpTo, generation, flushes: ClosesSegment);
+            if (Marked is { } frames) Do(frames.Shared, (_, opened) => frames.WriteMark(opened, new(Truncations, UpTo)));
         }
         catch (IOException e) when (LogStorageException.KindOf(e)
             is LogStorageFailure.DiskFull or LogStorageFailure.OutOfHandles or LogStorageFailure.InUse)

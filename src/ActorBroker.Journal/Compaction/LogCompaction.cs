@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
-using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
@@ -12,7 +11,7 @@ namespace ActorBroker.Journal.Compaction;
 
 /// <summary>
 /// Incrementally compacts part of a log. It reads immutable closed segments and writes the surviving records to new files, so the log's
-/// owner can keep appending. The owner only has to swap in the new segments: <see cref="PartitionLog.Replace"/>.
+/// owner can keep appending. The owner only has to swap in the new segments: <see cref="LogCompacting.Replace"/>.
 /// </summary>
 /// <remarks>Any thread may run a step, but only one step runs at a time. <see cref="Dispose"/> removes unfinished files, and must not run
 /// during a step.</remarks>
@@ -58,7 +57,7 @@ internal sealed class LogCompaction : IDisposable
         {
             return _steps.MoveNext() ? _steps.Current : null;
         }
-        catch (Exception e) when (_log.HasDeleted(_segments, e))
+        catch (IOException) when (IsOutdated || _log.FirstSegmentOffset != _segments.All[0].BaseOffset)
         {
             return null; // The next compaction starts with the records that are left.
         }
@@ -86,15 +85,12 @@ internal sealed class LogCompaction : IDisposable
         var first = _segments.IndexOf(_range.From);
         var count = _segments.IndexOf(_range.To);
         if (count == 0) yield break; // Retention has deleted the range.
-        RemoveLeftovers();
-        foreach (var step in Verify(first)) yield return step;
         using var cleaner = BatchCleaner.Of(finished, RecentBatches());
         var due = _segments.All[count - 1];
         var finishedBytes = 0L;
-        for (var position = StartOf(due); position < due.SizeBytes;)
+        for (var position = 0L; position < due.SizeBytes;)
         {
-            var read = Clean(due, position, cleaner, isLast: true);
-            position += read;
+            var read = Clean(due, ref position, cleaner, isLast: true);
             finishedBytes += read - _output.Length;
             yield return new(read, null);
         }
@@ -106,27 +102,19 @@ internal sealed class LogCompaction : IDisposable
             yield break;
         }
 
-        _log.SaveRecoveryPoint();
         foreach (var step in Rewrite(first, count, cleaner, nowMs)) yield return step;
     }
 
     private IEnumerable<CompactionStep> RemoveReplaced(long maxKeyBytes, long nowMs)
     {
-        RemoveLeftovers();
-        foreach (var step in Verify(first: 0)) yield return step;
-        _log.AdvanceRemovedBelow(_range.RemovableBelow);
-        _log.SaveRecoveryPoint();
+        _log.Compaction.AdvanceRemovedBelow(_range.RemovableBelow);
         var latest = new LatestOffsets(maxKeyBytes, _range.To - _range.From);
         var aborted = _log.AbortedBetween(_segments, _segments.All[0].BaseOffset, _range.To);
         var transactions = new CompactedTransactions(aborted);
         var count = _segments.IndexOf(_range.To); // The range ends where this segment starts.
         for (var i = _segments.IndexOf(_range.From); i < count; i++)
-            for (var position = StartOf(_segments.All[i]); position < _segments.All[i].SizeBytes && _upTo == _range.To;)
-            {
-                var bytes = AddKeys(_segments.All[i], position, transactions, latest);
-                position += bytes;
-                yield return new(bytes, null);
-            }
+            for (var position = 0L; position < _segments.All[i].SizeBytes && _upTo == _range.To;)
+                yield return new(AddKeys(_segments.All[i], ref position, transactions, latest), null);
 
         using var cleaner = new BatchCleaner(
             latest, _upTo, _range.RemovableBelow, RecentBatches(), new CompactedTransactions(aborted), nowMs, _config.DeleteRetentionMs,
@@ -136,7 +124,7 @@ internal sealed class LogCompaction : IDisposable
     }
 
     private Dictionary<long, (Offset Oldest, Offset Newest)>? RecentBatches() =>
-        ProducerSnapshots.RecentBatchesAt(_log.Files, _log.Directory, _segments.Active.BaseOffset);
+        ProducerSnapshots.RecentBatchesAt(_log.Place, _segments.Active.BaseOffset);
 
     /// <summary>Replaces the segments from index <paramref name="first"/> to before index <paramref name="count"/>.</summary>
     private IEnumerable<CompactionStep> Rewrite(int first, int count, BatchCleaner cleaner, long nowMs)
@@ -151,25 +139,20 @@ internal sealed class LogCompaction : IDisposable
             var next = first + CompactionPolicy.GroupAt(_segments.All, first, count, _config);
             var sources = _segments.All[first..next];
             CheckSpace(sources);
+            using var writer = new SegmentWriter(_log, sources[0].BaseOffset, nowMs);
             var compacted = new CompactedSegment(
-                _log, sources, _range.Truncations, next == count && _range.Finished is null ? _upTo : null,
-                LogSegment.Create(_log.Files, _log.Directory, _segments.All[first].BaseOffset, nowMs, SegmentName.Cleaned))
-            {
-                IsLast = next == count,
-            };
+                _log, sources, _range.Truncations, next == count && _range.Finished is null ? _upTo : null, writer.Segment);
             try
             {
-                for (var i = first; i < next; i++)
-                    for (var position = StartOf(_segments.All[i]); position < _segments.All[i].SizeBytes;)
+                foreach (var source in sources)
+                    for (var position = 0L; position < source.SizeBytes;)
                     {
-                        var read = Clean(_segments.All[i], position, cleaner, isLast: i == next - 1);
-                        position += read;
-                        Write(compacted.Segment, _segments.All[i].LastWriteMs);
+                        var read = Clean(source, ref position, cleaner, isLast: source == sources[^1]);
+                        writer.Add(_output.WrittenSpan, marker => AbortAt(source, marker), source.LastWriteMs);
+                        writer.WriteOut();
                         yield return new(read + _output.Length, null);
                     }
-                foreach (var source in sources) CopyAborted(source, compacted.Segment);
-                compacted.Segment.SealRewritten();
-                compacted.Segment.Flush();
+                writer.Finish(sources[^1].EndOffset);
                 while (_config.HasKeyIndex && compacted.Segment.Keys.IsBehind(isActive: false))
                 {
                     compacted.Segment.Keys.Advance(isActive: false); // Otherwise the next search would wait for the whole segment.
@@ -186,47 +169,6 @@ internal sealed class LogCompaction : IDisposable
         }
     }
 
-    /// <summary>Checks what no CRC shows, because compaction would make it permanent: wrong offsets and missing batches would become an
-    /// ordinary gap, and an aborted record that the transaction index lacks would replace a committed one.</summary>
-    /// <param name="first">The index of the first segment to check.</param>
-    private IEnumerable<CompactionStep> Verify(int first)
-    {
-        var transactions = new TransactionIndexCheck();
-        foreach (var segment in _segments.All.Skip(first).TakeWhile(IsRelevant))
-        {
-            using var walk = new SegmentWalk(_log, segment.BaseOffset);
-            for (var reported = 0L; walk.MoveNext();)
-            {
-                if (!transactions.Matches(walk, _log.HighWatermark) && walk.IsCurrent) _log.Damage.MarkStale(transactions.WrongSegment);
-                if (walk.Batches.EndPosition - reported < ChunkBytes) continue;
-                yield return new(walk.Batches.EndPosition - reported, null);
-                reported = walk.Batches.EndPosition;
-            }
-            if (!walk.IsCurrent || walk.Segment != segment) transactions.Reset(); // Retention has deleted the segment.
-            if (_log.Damage.Ranges is [var corrupt, ..]) throw Damaged(segment, $"offsets {corrupt} are corrupt");
-            if (_log.Damage.IsStale) throw Damaged(segment, "its transaction index is invalid and will be rebuilt");
-        }
-
-        // A transaction in the range may end after it, or an index entry may claim that.
-        bool IsRelevant(LogSegment segment) =>
-            segment.BaseOffset < _range.To || transactions.IsOpenBefore(_range.To)
-            || _log.AbortedBetween(_segments, segment.BaseOffset, _range.To).Count > 0;
-    }
-
-    /// <summary>Skips corrupt bytes among the deleted records, which nothing repairs.</summary>
-    private long StartOf(LogSegment segment) => segment.ResumePosition(_log.LogStartOffset, segment.SizeBytes);
-
-    private static LogStorageException Damaged(LogSegment segment, string why) =>
-        new(LogStorageFailure.Corrupt, segment.Path, $"Can't compact '{segment.Path}': {why}.");
-
-    /// <summary>An earlier compaction may have failed to remove its files.</summary>
-    private void RemoveLeftovers()
-    {
-        foreach (var file in _log.Files.List(_log.Directory))
-            if (DirectoryOwnership.IsOfLog(file) && file.Name.EndsWith(SegmentName.Cleaned, StringComparison.Ordinal))
-                _log.Files.DeleteFile(Path.Combine(_log.Directory, file.Name));
-    }
-
     /// <summary>A compaction must not take the last free space of the disk, which the logs' owners need for appends.</summary>
     private void CheckSpace(ImmutableArray<LogSegment> sources)
     {
@@ -239,9 +181,10 @@ internal sealed class LogCompaction : IDisposable
     }
 
     /// <returns>How many bytes were read.</returns>
-    private int AddKeys(LogSegment segment, long position, CompactedTransactions transactions, LatestOffsets latest)
+    private int AddKeys(LogSegment segment, ref long position, CompactedTransactions transactions, LatestOffsets latest)
     {
-        var batches = segment.ReadChecked(_reader, position);
+        var batches = Read(segment, ref position);
+        position += batches.Length;
         foreach (var batch in new RecordBatches(batches))
         {
             if (transactions.IsAborted(batch.Header) || batch.Header.LastOffset < _range.From || batch.Header.Attributes.IsControl)
@@ -262,9 +205,9 @@ internal sealed class LogCompaction : IDisposable
 
     /// <summary>Writes the remaining records of some batches to <see cref="_output"/>.</summary>
     /// <returns>How many bytes were read.</returns>
-    private int Clean(LogSegment segment, long position, BatchCleaner cleaner, bool isLast)
+    private int Clean(LogSegment segment, ref long position, BatchCleaner cleaner, bool isLast)
     {
-        var batches = segment.ReadChecked(_reader, position); // A damaged batch must not get a valid CRC.
+        var batches = Read(segment, ref position);
         _output.Clear();
         foreach (var batch in new RecordBatches(batches))
         {
@@ -272,36 +215,29 @@ internal sealed class LogCompaction : IDisposable
             cleaner.Clean(batch.Bytes, batch.Header, endsSegment || (_range.Finished is not null && StartsEpoch(batch.Header)), _output);
         }
 
+        position += batches.Length;
         return batches.Length;
     }
 
     /// <summary>A queue keeps such a batch, so that a follower that copies its log learns exactly where each leader epoch begins.</summary>
     private bool StartsEpoch(in RecordBatchHeader batch) => _log.Epochs.At(batch.BaseOffset + -1) != _log.Epochs.At(batch.LastOffset);
 
-    private void Write(LogSegment to, long lastWriteMs)
+    /// <summary>Corrupt batches end the compaction, which would turn their offsets into an ordinary gap.</summary>
+    private ReadOnlySpan<byte> Read(LogSegment segment, ref long position) =>
+        _reader.Read(segment, ref position, _log.LogStartOffset, gap => _log.MarkCorrupt(gap, segment.Path, () => !IsOutdated && !segment.LogFile.IsDeleted));
+
+    private Abort? AbortAt(LogSegment source, Offset marker)
     {
-        if (_output.Length == 0) return;
-        // A producer may have compressed its batches better.
-        if (to.SizeBytes + _output.Length > int.MaxValue)
-            throw new LogStorageException(LogStorageFailure.Corrupt, to.Path, $"{to.Path} would exceed 2 GiB after compaction");
-        var file = to.Acquire();
+        var aborts = source.Aborts ?? throw new InvalidOperationException($"{source} has no entry for the abort marker at {marker}.");
         try
         {
-            file.Write(_output.WrittenSpan, to.SizeBytes);
+            return aborts.TryRead(aborts.FirstFrom(marker)) is { } abort && abort.Marker == marker ? abort : throw _log.Corrupt(new(marker, marker + 1));
         }
-        finally
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt && !source.LogFile.IsDeleted)
         {
-            to.Release();
+            _log.DistrustAborts(source);
+            throw;
         }
-        foreach (var batch in new RecordBatches(_output.WrittenSpan))
-            to.Added(StagedBatch.Of(batch.Header), _config.IndexIntervalBytes, lastWriteMs);
-    }
-
-    /// <summary>After a compaction by key, earlier aborted transactions have no records any more.</summary>
-    private void CopyAborted(LogSegment source, LogSegment to)
-    {
-        if (source.Aborted is not { } index) return;
-        for (var i = _range.Finished is null ? index.FirstFrom(_upTo) : 0; i < index.Count; i++) to.AddAborted(index[i]);
     }
 }
 
@@ -310,7 +246,7 @@ internal sealed class LogCompaction : IDisposable
 /// <param name="Compacted">The log's owner puts it into the log before the next step.</param>
 internal readonly record struct CompactionStep(long Bytes, CompactedSegment? Compacted);
 
-/// <summary>A segment with what compaction has left of one or more others. Its files have the suffix <c>.cleaned</c>.</summary>
+/// <summary>A segment with what compaction has left of one or more others.</summary>
 internal sealed class CompactedSegment
 {
     internal CompactedSegment(
@@ -329,9 +265,6 @@ internal sealed class CompactedSegment
 
     /// <inheritdoc cref="CompactionRange.Truncations"/>
     internal int Truncations { get; }
-
-    /// <summary>True for the compaction's last segment.</summary>
-    internal bool IsLast { get; init; }
 
     /// <summary>Only the last segment of a compaction by key has the offset at which the compaction ends.</summary>
     internal Offset? CleanedUpTo { get; }

@@ -8,6 +8,8 @@ namespace ActorBroker.Journal.Format;
 /// no free space. Each begins with a revision, and the intact copy with the higher one counts.</remarks>
 internal sealed class TwinFile(ILogFileSystem files, string folder, string name, EnvelopeKind kind, uint salt)
 {
+    public const int RevisionBytes = sizeof(long);
+
     /// <summary>The files grow in steps of this size, so that most edits fit into the space that they have.</summary>
     private const int StepBytes = 512;
 
@@ -36,7 +38,7 @@ internal sealed class TwinFile(ILogFileSystem files, string folder, string name,
         {
             var content = Envelope.Read(files, _paths[i], kind, salt);
             _revisions[i] = content is null ? 0 : new WireReader(content.AsSpan()).Int64();
-            if (content is not null && (newest is null || _revisions[i] > _revisions[0])) newest = content[sizeof(long)..];
+            if (content is not null && (newest is null || _revisions[i] > _revisions[0])) newest = content[RevisionBytes..];
             _highest = Math.Max(_highest, _revisions[i]);
         }
         return newest;

@@ -1,6 +1,8 @@
 using System.Globalization;
 using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
@@ -29,7 +31,7 @@ internal sealed record QuarantineDump(ILogFileSystem Files, TopicPartition Parti
             if (!SegmentName.TryParse(segment.Name, out var baseOffset, out _)) continue;
             var path = Path.Combine(Folder, segment.Name);
             using var file = Files.Open(path, LogFileMode.ReadExisting);
-            using var walk = new BatchWalk(file, new WalkBounds(baseOffset, file.LengthBytes));
+            using var walk = BatchWalk.Unframed(file, Frame.Empty(baseOffset, 0), end: null, LeaderEpochs.Empty, Offset.None);
             while (true)
             {
                 var isFound = walk.MoveNext();

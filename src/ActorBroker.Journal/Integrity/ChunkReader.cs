@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActorBroker.Journal.Files;
+using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Integrity;
 
@@ -22,13 +23,10 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
 
     public bool HasUnreadableBlocks => _unreadableBlocks > 0;
 
-    /// <summary>The position after the last block that the disk has failed to read, or 0 if there is none.</summary>
-    public long UnreadableEnd { get; private set; }
-
     /// <summary>Returns the buffered bytes from the position on, which are valid until the next call.</summary>
     /// <returns>At least <paramref name="atLeast"/> bytes, unless the file ends before.</returns>
     /// <exception cref="IOException">The disk has failed.</exception>
-    public ReadOnlySpan<byte> At(long position, int atLeast)
+    public ReadOnlySpan<byte> At(long position, int atLeast, bool readsAhead = true)
     {
         var within = position - _start;
         if (within >= 0 && within + atLeast <= _count) return _bytes.AsSpan((int)within, _count - (int)within);
@@ -37,11 +35,28 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
             Dispose();
             _bytes = ArrayPool<byte>.Shared.Rent(atLeast);
         }
-        var wanted = Math.Max(Math.Clamp((neededEnd ?? end) - position + BlockBytes, BlockBytes, ChunkBytes), atLeast);
+        var wanted = Math.Max(readsAhead ? ReadAheadAt(position) : 0, atLeast);
         _start = position;
         _count = 0;
         _count = Read(_bytes.AsSpan(0, (int)Math.Clamp(end - position, 0, wanted)), position);
         return _bytes.AsSpan(0, _count);
+    }
+
+    /// <summary>Computes the CRC of the batch at a position in chunks, because a corrupt length may claim gigabytes.</summary>
+    /// <returns>Null if the file ends within the batch.</returns>
+    public uint? CrcOf(long position, in RecordBatchHeader header)
+    {
+        var crc = 0u;
+        var batchEnd = position + header.TotalBytes;
+        for (var at = position + RecordBatchHeader.CrcCoversFrom; at < batchEnd;)
+        {
+            var part = At(at, 1);
+            if (part.IsEmpty) return null;
+            if (part.Length > batchEnd - at) part = part[..(int)(batchEnd - at)];
+            crc = Crc32C.Append(crc, part);
+            at += part.Length;
+        }
+        return crc;
     }
 
     public void Dispose()
@@ -50,6 +65,10 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
         _bytes = [];
         _count = 0;
     }
+
+    /// <summary>A caller that reads on after its expected end is within a large batch, so the reads grow.</summary>
+    private long ReadAheadAt(long position) =>
+        Math.Clamp(Math.Abs((neededEnd ?? end) - position) * (position > neededEnd ? 4 : 1), BlockBytes, ChunkBytes);
 
     private int Read(Span<byte> buffer, long position)
     {
@@ -76,7 +95,6 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
             catch (IOException e) when (LogStorageException.IsOfDisk(e) && ++_unreadableBlocks <= MaxUnreadableBlocks)
             {
                 block.Fill(byte.MaxValue);
-                UnreadableEnd = Math.Max(UnreadableEnd, position + done + block.Length);
             }
             done += block.Length;
         }

@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Integrity;
 
 /// <summary>What is known to be wrong with one log. Any thread may read it and add a range.</summary>
-/// <remarks>The ranges are not stored. Corrupt bytes stay in their file until they are repaired, so the next process finds them
+/// <remarks>The ranges are not stored. Corrupt bytes contradict their frames until they are repaired, so the next process finds them
 /// again.</remarks>
 internal sealed class LogCorruption
 {
@@ -18,17 +18,23 @@ internal sealed class LogCorruption
     /// <summary>The corrupt or missing offsets, in ascending order. The ranges neither overlap nor touch.</summary>
     public ImmutableArray<OffsetRange> Ranges => _ranges;
 
-    /// <summary>The end of the log that recovery found missing, until <see cref="PartitionLog.AcknowledgeLostTail"/>.</summary>
+    /// <summary>The end of the log that recovery found missing, until <see cref="LogRepairing.AcknowledgeLostTail"/>.</summary>
     public LostTail? LostTail { get; internal set; }
 
-    /// <summary>The producer states and transaction indexes may lack batches from this offset on. None means that they are right.</summary>
+    /// <summary>The producer states and aborted transactions may lack batches from this offset on. None means that they are right.</summary>
     public Offset StaleFrom => new(Volatile.Read(ref _staleFrom));
 
-    /// <summary>True while the transaction indexes can't be trusted.</summary>
+    /// <summary>True while the aborted transactions can't be trusted.</summary>
     public bool IsStale => !StaleFrom.IsNone;
 
+    /// <summary>True if a reader has met a corrupt frame. Reads go on without it, but are slower.</summary>
+    public bool HasBadFrames { get; internal set; }
+
     /// <summary>True if the stale state can be rebuilt now, because no batch after <see cref="StaleFrom"/> is corrupt.</summary>
-    public bool CanRebuild => StaleFrom is { IsNone: false } from && FirstFrom(from) is null;
+    public bool CanReplay => StaleFrom is { IsNone: false } from && FirstFrom(from) is null;
+
+    /// <summary>True if the log's maintenance can rebuild something from the batches.</summary>
+    public bool CanRebuild => CanReplay || (HasBadFrames && _ranges.IsEmpty);
 
     /// <summary>Returns the first range that contains the offset or follows it.</summary>
     public OffsetRange? FirstFrom(Offset offset)
@@ -95,7 +101,12 @@ internal sealed class LogCorruption
 
 /// <summary>Records that a log had at its end before it was opened.</summary>
 /// <param name="From">The log end offset after recovery.</param>
-/// <param name="Flushed">The log had flushed the records up to this offset. It is <paramref name="From"/> if all of those are left, and
-/// none if flushed records are lost and their end is unknown.</param>
+/// <param name="Flushed">The log had flushed the records up to this offset. It is <paramref name="From"/> if all of those are
+/// left.</param>
 /// <param name="Committed">The records up to this offset were committed. It is <paramref name="From"/> if all of those are left.</param>
-internal sealed record LostTail(Offset From, Offset Flushed, Offset Committed);
+internal sealed record LostTail(Offset From, Offset Flushed, Offset Committed)
+{
+    /// <summary>Returns the part after a log start, or null if all lost records were deleted.</summary>
+    public LostTail? After(Offset start) =>
+        Offset.Max(Flushed, Committed) > start ? new(start, Offset.Max(Flushed, start), Offset.Max(Committed, start)) : null;
+}

@@ -1,4 +1,4 @@
-using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 
@@ -10,46 +10,30 @@ internal sealed class SegmentWalk : IDisposable
 {
     private readonly PartitionLog _log;
     private readonly int _truncations;
-    private readonly Action? _close;
 
-    /// <param name="from">The walk starts with the segment of this offset, at most one index interval before it.</param>
+    /// <summary>Starts in the segment of an offset, with the frame that contains it.</summary>
+    /// <inheritdoc cref="SegmentWalk(PartitionLog, LogSegment, FrameKey, long?, bool)"/>
+    public SegmentWalk(PartitionLog log, Offset from, long? neededBytes = null, bool bypassesCache = false)
+        : this(log, log.Segments.Of(from), FrameKey.Of(from), neededBytes, bypassesCache)
+    {
+    }
+
     /// <param name="neededBytes">The bytes that the caller expects to read, or null for the whole segment.</param>
     /// <param name="bypassesCache">Reads the disk itself, and leaves the page cache as it is.</param>
-    /// <exception cref="IOException">The disk has failed.</exception>
-    public SegmentWalk(PartitionLog log, Offset from, long? neededBytes = null, bool bypassesCache = false)
+    /// <exception cref="IOException">The disk has failed, or the segment has been removed.</exception>
+    public SegmentWalk(PartitionLog log, LogSegment segment, FrameKey from, long? neededBytes = null, bool bypassesCache = false)
     {
         _log = log;
         _truncations = log.Truncations;
-        var segments = log.Segments;
-        var index = segments.IndexOf(from);
-        Segment = segments.All[index];
-        // The size is read before the log's end, so that all bytes within the size have offsets below the end.
-        var bounds = new WalkBounds(Segment.BaseOffset, Segment.SizeBytes) { IsClosed = index < segments.Count - 1 };
-        Offsets = new(Segment.BaseOffset, bounds.IsClosed ? segments.All[index + 1].BaseOffset : log.LogEndOffset);
-        IsClosed = bounds.IsClosed;
-        var file = Open(bypassesCache, out _close);
-        try
-        {
-            var start = Segment.StartFor(file, from, bounds.SizeBytes);
-            Batches = new(file, bounds with
-            {
-                EndOffset = Offsets.To,
-                Epochs = log.Epochs,
-                DistrustsGaps = !log.Config.IsCompacted,
-                Start = start,
-                NeededEnd = start.Position + neededBytes,
-            });
-        }
-        catch
-        {
-            _close?.Invoke(); // Nobody can dispose a walk whose constructor has failed.
-            throw;
-        }
+        Segment = segment;
+        IsClosed = segment != log.Segments.Active;
+        Offsets = new(segment.BaseOffset, segment.EndOffset);
+        Batches = segment.Walk(from, log.Epochs, neededBytes, bypassesCache);
     }
 
     public LogSegment Segment { get; }
 
-    /// <summary>The offsets that the segment must have.</summary>
+    /// <summary>The offsets that the segment had when the walk began.</summary>
     public OffsetRange Offsets { get; }
 
     public bool IsClosed { get; }
@@ -63,33 +47,12 @@ internal sealed class SegmentWalk : IDisposable
     public bool MoveNext()
     {
         var isFound = Batches.MoveNext();
-        if (isFound && Batches.SkippedBytes > 0) Segment.ResumeAt(Batches.Header.BaseOffset, Batches.Position);
-        if (!Batches.Gap.IsEmpty && Batches.SkippedBytes == 0) Segment.EndsEarly = true;
         if (!Batches.Gap.IsEmpty) Report(Batches.Gap);
+        if (Segment.Frames.IsDamaged) _log.Damage.HasBadFrames = true;
         return isFound;
     }
 
-    public void Dispose()
-    {
-        Batches.Dispose();
-        _close?.Invoke();
-    }
+    public void Dispose() => Batches.Dispose();
 
     private void Report(OffsetRange gap) => _log.MarkCorrupt(gap, Segment.Path, () => IsCurrent);
-
-    private ILogFile Open(bool bypassesCache, out Action? close)
-    {
-        try
-        {
-            var file = bypassesCache ? _log.Files.Open(Segment.Path, LogFileMode.ReadUncached) : Segment.Acquire();
-            close = bypassesCache ? file.Dispose : Segment.Release;
-            return file;
-        }
-        catch (FileNotFoundException)
-        {
-            // A missing file reads as an empty one, so all its offsets are a gap.
-            close = null;
-            return EmptyFile.Instance;
-        }
-    }
 }

@@ -26,7 +26,6 @@ internal sealed class KeyRead(PartitionLog log, SegmentList segments, ReadKeyReq
 
     private const int EntriesAtOnce = 1024;
 
-    private readonly UInt128 _hash = KeyCondition.HashOf(request.RecordKey);
     private readonly KeySearch _search = new(segments, KeyCondition.HashOf(request.RecordKey), start, end);
     private readonly BatchReader _reader = new(BatchCostBytes);
     private readonly RecordBatchRewriter _rewriter = new();
@@ -66,7 +65,6 @@ internal sealed class KeyRead(PartitionLog log, SegmentList segments, ReadKeyReq
     /// <returns>The offset at which the next request continues.</returns>
     private Offset CopyFrom(Offset from, long sequence)
     {
-        (int Segment, int Position)? copied = null;
         for (var i = segments.IndexOf(from); i < segments.Count && from < end;)
         {
             var segment = segments.All[i];
@@ -74,11 +72,8 @@ internal sealed class KeyRead(PartitionLog log, SegmentList segments, ReadKeyReq
             foreach (var entry in entries)
             {
                 if (segment.BaseOffset + entry.OffsetDelta < from) continue; // The last batch had this record too.
-                // A further entry of the copied batch shows that its offset was lowered, so it must be checked before the answer ends.
-                var isFull = _output.Length >= request.MaxBytes || _scannedBytes >= MaxScannedBytes;
-                if (isFull && copied != (i, entry.Position)) return from;
+                if (_output.Length >= request.MaxBytes || _scannedBytes >= MaxScannedBytes) return from;
                 from = Copy(segment, entry, sequence).To;
-                copied = (i, entry.Position);
             }
             if (entries.Count < EntriesAtOnce) i++;
         }
@@ -102,44 +97,32 @@ internal sealed class KeyRead(PartitionLog log, SegmentList segments, ReadKeyReq
 
     /// <summary>Copies the key's records in the entry's batch, from the entry's record on.</summary>
     /// <returns>The offsets from the batch's start to the last record that was checked.</returns>
-    /// <exception cref="LogStorageException">The batch is corrupt, or its offset contradicts the entry.</exception>
+    /// <exception cref="LogStorageException">The batch is corrupt.</exception>
     private OffsetRange Copy(LogSegment segment, KeyEntry entry, long sequence)
     {
         var first = segment.BaseOffset + entry.OffsetDelta;
-        var known = segment.HeaderAt(entry.Position);
-        var isHidden = known is { Attributes.IsTransactional: true } && IsHidden(known.Value);
-        if (isHidden && ConfirmedOffsets(segment, entry.Position, known.GetValueOrDefault()) is { } offsets && offsets.Contains(first))
-            return offsets;
-        using var records = RecordBatchReader.Open(segment.ReadChecked(_reader, entry.Position), BatchCleaner.MaxDecompressedBytes);
+        if (BatchReader.HeaderAt(segment, entry.Position) is { Attributes.IsTransactional: true } known && IsHidden(known))
+            return new(known.BaseOffset, known.NextOffset);
+        long position = entry.Position;
+        using var records = RecordBatchReader.Open(_reader.Read(segment, ref position, Offset.Zero), BatchCleaner.MaxDecompressedBytes);
         var header = records.Header;
         var count = 0;
         var last = first;
-        var matchesEntry = false;
         _scannedBytes += BatchCostBytes;
         _rewriter.Begin(header);
         foreach (var record in records)
         {
             _scannedBytes += record.Length + 8;
             if (record.Offset < first || !record.HasKey) continue;
-            matchesEntry |= record.Offset == first && KeyCondition.HashOf(record.Key) == _hash;
             if (!record.Key.SequenceEqual(request.RecordKey)) continue;
             last = record.Offset;
-            if (isHidden || (sequence > 0 && KeyHeaders.OfStored(record, header).Sequence < sequence)) continue;
+            if (sequence > 0 && KeyHeaders.OfStored(record, header).Sequence < sequence) continue;
             _rewriter.Keep(record);
             count++;
         }
-        // The CRC does not cover a batch's offset. If it was lowered by less than the batch's size, the key's next entry shows that.
-        if (!matchesEntry)
-            throw new LogStorageException(
-                LogStorageFailure.Corrupt, segment.Path,
-                $"{segment.Path} is corrupt: the batch indexed at offset {first} contains different offsets.");
         if (count > 0) _rewriter.Build(_output, MaxPlainBytes);
         return new(header.BaseOffset, last + 1);
     }
-
-    /// <summary>Returns a batch's offsets if the next batch continues them, so that its records need not be read to check them.</summary>
-    private static OffsetRange? ConfirmedOffsets(LogSegment segment, long position, in RecordBatchHeader batch) =>
-        segment.HeaderAt(position + batch.TotalBytes)?.BaseOffset == batch.NextOffset ? new(batch.BaseOffset, batch.NextOffset) : null;
 
     private bool IsHidden(RecordBatchHeader batch)
     {

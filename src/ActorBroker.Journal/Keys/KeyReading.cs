@@ -51,8 +51,7 @@ internal static class KeyReading
         using var read = new KeyRead(log, segments, request, log.LogStartOffset, end);
         var response = read.Run();
         // Like a fetch, the reader waits until the indexes can tell which transactions were aborted.
-        var mayLackAborted = wasStale || log.Damage.IsStale || LogReading.MayLackSegment(log, segments, request.FromOffset);
-        return read.HasUsedTransactionIndexes && mayLackAborted ? null : response;
+        return read.HasUsedTransactionIndexes && (wasStale || log.Damage.IsStale) ? null : response;
     });
 
     private static LogSegment? Behind(SegmentList segments, bool onlyNewest, Offset? before = null)
@@ -72,6 +71,7 @@ internal static class KeyReading
     {
         var truncations = log.Truncations;
         var segments = log.Segments;
+        segments.Of(log.LogStartOffset).Keys.LogStart = log.LogStartOffset;
         try
         {
             return read(segments);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Format;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
@@ -16,16 +17,16 @@ internal readonly record struct RunEnd(int Position, int LastBatchAt, Offset Las
 /// <summary>A part of a <c>.keyindex</c> file: the sorted entries for consecutive batches of a segment. Only its head is in
 /// memory.</summary>
 /// <remarks>
-/// The head has a CRC of its other bytes, the format's version, the number of entries, the filter's size and the <see cref="RunEnd"/>. Then
-/// it has the filter, and the upper half of each page's first key. Pages of 100 entries follow. The CRC of a page includes that of the head
-/// and the page's number. So the file needs no flush: what a power cut has damaged or mixed is noticed, and built again.
+/// The head has the number of entries, the filter's size, the <see cref="RunEnd"/>, the filter, and the upper half of each page's first
+/// key. Pages of 100 entries follow. Each is an <see cref="Envelope"/>, and a page is salted with the head's CRC and its number. So the
+/// file needs no flush: what a power cut has damaged or mixed is noticed, and built again.
 /// </remarks>
 internal sealed class KeyRun
 {
-    private const int Version = 0;
-    private const int FixedBytes = 40;
+    private const int CountAt = Envelope.HeaderBytes;
+    private const int FixedBytes = CountAt + 32;
     private const int PageEntries = 100;
-    private const int PageBytes = sizeof(uint) + (PageEntries * KeyEntry.SizeBytes);
+    private const int PageBytes = Envelope.HeaderBytes + (PageEntries * KeyEntry.SizeBytes);
 
     private readonly byte[] _head;
     private readonly long _pagesAt;
@@ -37,39 +38,40 @@ internal sealed class KeyRun
     }
 
     public RunEnd End => new(
-        Int32At(16), Int32At(20), new(BinaryPrimitives.ReadInt64BigEndian(_head.AsSpan(24))), new(Int32At(32)), (uint)Int32At(36));
+        Int32At(CountAt + 8), Int32At(CountAt + 12), new(BinaryPrimitives.ReadInt64BigEndian(_head.AsSpan(CountAt + 16))),
+        new(Int32At(CountAt + 24)), (uint)Int32At(CountAt + 28));
 
     /// <summary>The position in the index file at which the next run starts.</summary>
-    public long FileEnd => _pagesAt + (sizeof(uint) * (long)PagesOf(Count)) + (KeyEntry.SizeBytes * (long)Count);
+    public long FileEnd => _pagesAt + (Envelope.HeaderBytes * (long)PagesOf(Count)) + (KeyEntry.SizeBytes * (long)Count);
 
-    private int Count => Int32At(8);
+    private int Count => Int32At(CountAt);
 
-    private Span<byte> Filter => _head.AsSpan(FixedBytes, Int32At(12));
+    private Span<byte> Filter => _head.AsSpan(FixedBytes, Int32At(CountAt + 4));
 
     /// <returns>Null if there is no whole run at the position.</returns>
-    public static KeyRun? TryRead(ILogFile file, long position)
+    public static KeyRun? TryRead(ILogFile file, long position, uint salt)
     {
         Span<byte> start = stackalloc byte[FixedBytes];
-        if (!TryFill(file, start, position) || BinaryPrimitives.ReadInt32BigEndian(start[4..]) != Version) return null;
-        var count = BinaryPrimitives.ReadInt32BigEndian(start[8..]);
-        var filterBytes = BinaryPrimitives.ReadInt32BigEndian(start[12..]);
+        if (!TryFill(file, start, position)) return null;
+        var count = BinaryPrimitives.ReadInt32BigEndian(start[CountAt..]);
+        var filterBytes = BinaryPrimitives.ReadInt32BigEndian(start[(CountAt + 4)..]);
         if (count < 0 || count > (file.LengthBytes - position) / KeyEntry.SizeBytes) return null;
         if (filterBytes <= 0 || filterBytes > KeyFilter.SizeBytes(count)) return null;
         var run = new KeyRun(new byte[HeadBytes(count, filterBytes)], position);
-        return TryFill(file, run._head, position) && (uint)run.Int32At(0) == Crc32C.Compute(run._head.AsSpan(4))
+        return TryFill(file, run._head, position) && Envelope.TryOpen(run._head, EnvelopeKind.KeyRun, salt, out _)
             && run.FileEnd <= file.LengthBytes ? run : null;
     }
 
-    public static KeyRun Write(ILogFile file, long position, KeyTable table, RunEnd end)
+    public static KeyRun Write(ILogFile file, long position, KeyTable table, RunEnd end, uint salt)
     {
         var filterBytes = KeyFilter.SizeBytes(table.KeyCount);
         var run = new KeyRun(new byte[HeadBytes(table.Count, filterBytes)], position);
         var head = run._head.AsSpan();
-        ReadOnlySpan<int> numbers = [Version, table.Count, filterBytes, end.Position, end.LastBatchAt];
-        for (var i = 0; i < numbers.Length; i++) BinaryPrimitives.WriteInt32BigEndian(head[(4 + (4 * i))..], numbers[i]);
-        BinaryPrimitives.WriteInt64BigEndian(head[24..], end.LastOffset.Value);
-        BinaryPrimitives.WriteInt32BigEndian(head[32..], end.Epoch.Value);
-        BinaryPrimitives.WriteUInt32BigEndian(head[36..], end.Crc);
+        ReadOnlySpan<int> numbers = [table.Count, filterBytes, end.Position, end.LastBatchAt];
+        for (var i = 0; i < numbers.Length; i++) BinaryPrimitives.WriteInt32BigEndian(head[(CountAt + (4 * i))..], numbers[i]);
+        BinaryPrimitives.WriteInt64BigEndian(head[(CountAt + 16)..], end.LastOffset.Value);
+        BinaryPrimitives.WriteInt32BigEndian(head[(CountAt + 24)..], end.Epoch.Value);
+        BinaryPrimitives.WriteUInt32BigEndian(head[(CountAt + 28)..], end.Crc);
 
         var pages = new byte[run.FileEnd - run._pagesAt];
         var index = 0;
@@ -78,14 +80,11 @@ internal sealed class KeyRun
             var (page, within) = Math.DivRem(index++, PageEntries);
             if (within == 0) BinaryPrimitives.WriteUInt64BigEndian(run.FirstKeyOf(page), (ulong)(entry.Key >> 64));
             KeyFilter.Add(run.Filter, entry.Key);
-            entry.Write(pages.AsSpan((page * PageBytes) + sizeof(uint) + (within * KeyEntry.SizeBytes)));
+            entry.Write(pages.AsSpan((page * PageBytes) + Envelope.HeaderBytes + (within * KeyEntry.SizeBytes)));
         }
-        BinaryPrimitives.WriteUInt32BigEndian(head, Crc32C.Compute(head[4..]));
+        Envelope.Seal(head, EnvelopeKind.KeyRun, salt);
         for (var page = 0; page < PagesOf(table.Count); page++)
-        {
-            var bytes = pages.AsSpan(page * PageBytes, run.SizeOf(page));
-            BinaryPrimitives.WriteUInt32BigEndian(bytes, run.CrcOf(page, bytes));
-        }
+            Envelope.Seal(pages.AsSpan(page * PageBytes, run.SizeOf(page)), EnvelopeKind.KeyPage, run.SaltOf(page));
         file.Write([run._head, pages], position);
         return run;
     }
@@ -111,11 +110,11 @@ internal sealed class KeyRun
             {
                 var span = bytes.AsSpan(0, SizeOf(page));
                 if (!TryFill(file(), span, _pagesAt + ((long)page * PageBytes))
-                    || BinaryPrimitives.ReadUInt32BigEndian(span) != CrcOf(page, span))
+                    || !Envelope.TryOpen(span, EnvelopeKind.KeyPage, SaltOf(page), out _))
                     throw new InvalidDataException($"Page {page} of the run at position {_pagesAt - _head.Length} is corrupt");
                 loaded = page;
             }
-            return KeyEntry.Read(bytes.AsSpan(sizeof(uint) + (within * KeyEntry.SizeBytes)));
+            return KeyEntry.Read(bytes.AsSpan(Envelope.HeaderBytes + (within * KeyEntry.SizeBytes)));
         }
     }
 
@@ -140,7 +139,7 @@ internal sealed class KeyRun
 
     private Span<byte> FirstKeyOf(int page) => _head.AsSpan(FixedBytes + Filter.Length + (sizeof(ulong) * page), sizeof(ulong));
 
-    private int SizeOf(int page) => sizeof(uint) + (Math.Min(Count - (page * PageEntries), PageEntries) * KeyEntry.SizeBytes);
+    private int SizeOf(int page) => Envelope.HeaderBytes + (Math.Min(Count - (page * PageEntries), PageEntries) * KeyEntry.SizeBytes);
 
-    private uint CrcOf(int page, ReadOnlySpan<byte> bytes) => Crc32C.Append((uint)(Int32At(0) ^ page), bytes[sizeof(uint)..]);
+    private uint SaltOf(int page) => Envelope.Salt((uint)Int32At(0), page);
 }

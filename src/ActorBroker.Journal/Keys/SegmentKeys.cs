@@ -24,7 +24,6 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
 
     private readonly Lock _gate = new();
     private readonly List<KeyRun> _runs = [];
-    private string _path = path;
     private KeyTable _table = new();
     private bool _isLoaded;
     private bool _isClosed;
@@ -40,6 +39,9 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
 
     /// <summary>The table becomes a run when it has this many entries.</summary>
     public int MaxEntries { get; set; } = MaxTableEntries;
+
+    /// <summary>Corrupt batches below this offset are skipped, because nothing repairs them.</summary>
+    public Offset LogStart { get; set; }
 
     /// <summary>The number of entries in memory. It takes no lock, so it is only a hint.</summary>
     public int Entries => _table.Count;
@@ -87,7 +89,7 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
                 catch (InvalidDataException e)
                 {
                     Truncate(0);
-                    if (isRebuilt) throw new LogStorageException(LogStorageFailure.Corrupt, _path, $"{_path}: {e.Message}", e);
+                    if (isRebuilt) throw new LogStorageException(LogStorageFailure.Corrupt, path, $"{path}: {e.Message}", e);
                 }
                 finally
                 {
@@ -107,15 +109,6 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
         }
     }
 
-    public void Rename(string to)
-    {
-        lock (_gate)
-        {
-            if (files.FileExists(_path)) files.Rename(_path, to);
-            _path = to;
-        }
-    }
-
     /// <summary>Frees the memory. Later calls fail and do not touch the file, whose name another segment may get.</summary>
     /// <param name="deletesFile">The segment leaves its log.</param>
     public void Close(bool deletesFile)
@@ -125,7 +118,7 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
             if (_isClosed) return;
             _isClosed = true;
             Truncate(0);
-            if (deletesFile && files.FileExists(_path)) files.DeleteFile(_path);
+            if (deletesFile && files.FileExists(path)) files.DeleteFile(path);
         }
     }
 
@@ -145,26 +138,21 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
     /// <returns>False if the index has all batches.</returns>
     private bool TryIndexChunk()
     {
-        if (_isClosed) throw new FileNotFoundException($"{segment.Path} is no longer part of its log", _path);
+        if (_isClosed) throw new FileNotFoundException($"{segment.Path} is no longer part of its log", path);
         if (!_isLoaded) Load();
         var size = segment.SizeBytes;
         if (_end.Position >= size) return false;
         using var reader = new BatchReader((int)Math.Min(ChunkBytes, size - _end.Position));
-        foreach (var batch in new RecordBatches(segment.ReadChecked(reader, _end.Position)))
+        var position = (long)_end.Position;
+        var batches = reader.Read(segment, ref position, LogStart);
+        _end = _end with { Position = (int)position };
+        foreach (var batch in new RecordBatches(batches))
         {
-            if (_end.Position > 0 && batch.Header.BaseOffset <= _end.LastOffset) throw OutOfOrder(batch.Header);
             if (_table.Count >= MaxEntries || _end.Position - RunsEnd >= MaxTableLogBytes) WriteRun();
             if (!batch.Header.Attributes.IsControl) Index(batch);
             _end = RunEnd.After(_end.Position, batch.Header);
         }
         return true;
-    }
-
-    /// <summary>No CRC covers the offsets. Those of the previous batch may be the wrong ones, so its entries are dropped.</summary>
-    private LogStorageException OutOfOrder(in RecordBatchHeader batch)
-    {
-        Truncate(_end.LastBatchAt);
-        return new(LogStorageFailure.Corrupt, segment.Path, $"{segment.Path} contains out-of-order offset {batch.BaseOffset}.");
     }
 
     private void Index(in RecordBatchSlice batch)
@@ -190,9 +178,9 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
     private void Load()
     {
         _runs.Clear();
-        if (files.FileExists(_path))
-            while (KeyRun.TryRead(OpenFile(), _runs.Count > 0 ? _runs[^1].FileEnd : 0) is { } run
-                && run.End.Position > RunsEnd && segment.HeaderAt(run.End.LastBatchAt) is { } last
+        if (files.FileExists(path))
+            while (KeyRun.TryRead(OpenFile(), _runs.Count > 0 ? _runs[^1].FileEnd : 0, segment.Salt) is { } run
+                && run.End.Position > RunsEnd && BatchReader.HeaderAt(segment, run.End.LastBatchAt) is { } last
                 && RunEnd.After(run.End.LastBatchAt, last) == run.End) _runs.Add(run);
         Truncate(long.MaxValue);
         _isLoaded = true;
@@ -207,11 +195,11 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
             OpenFile().SetLength(position);
             OpenFile().Flush();
         }
-        _runs.Add(KeyRun.Write(OpenFile(), position, _table, _end));
+        _runs.Add(KeyRun.Write(OpenFile(), position, _table, _end, segment.Salt));
         _table = new();
     }
 
-    private ILogFile OpenFile() => _file ??= files.Open(_path, LogFileMode.OpenOrCreate);
+    private ILogFile OpenFile() => _file ??= files.Open(path, LogFileMode.OpenOrCreate);
 
     private void CloseFile()
     {

@@ -1,42 +1,25 @@
-using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal.Producers;
 
-/// <summary>
-/// The <c>.snapshot</c> files of a partition. They need no flush: each has a CRC, and a damaged one is ignored.
-/// </summary>
-internal sealed class ProducerSnapshots
+/// <summary>The <see cref="ProducerSnapshot"/> files of a log: one at the start of each segment, and one from the last stop.</summary>
+internal sealed class ProducerSnapshots(LogPlace place, IEnumerable<Offset> found)
 {
-    private readonly ILogFileSystem _files;
-    private readonly string _directory;
-    private readonly SortedSet<long> _offsets;
+    private readonly SortedSet<long> _offsets = [.. found.Select(offset => offset.Value)];
 
-    public ProducerSnapshots(ILogFileSystem files, string directory, IEnumerable<Offset> found)
-    {
-        _files = files;
-        _directory = directory;
-        _offsets = [.. found.Select(offset => offset.Value)];
-    }
+    public Offset Latest => _offsets.Count > 0 ? new(_offsets.Max) : Offset.None;
 
     /// <summary>The last offsets of the oldest and the newest of the <see cref="RecentBatches"/> of each producer that was active when the
     /// segment at an offset was started, for any thread.</summary>
     /// <returns>Null if there is no valid snapshot.</returns>
-    public static Dictionary<long, (Offset Oldest, Offset Newest)>? RecentBatchesAt(ILogFileSystem files, string directory, Offset offset)
-    {
-        var path = Path.Combine(directory, SegmentName.Of(offset, SegmentName.ProducerSnapshot));
-        if (!files.FileExists(path)) return null;
-        if (!ProducerSnapshot.TryRead(WholeFile.ReadUnlessCorrupt(files, path), out var entries)) return null;
-        return entries.GroupBy(entry => entry.ProducerId)
+    public static Dictionary<long, (Offset Oldest, Offset Newest)>? RecentBatchesAt(LogPlace place, Offset offset) =>
+        ProducerSnapshot.Read(place, offset)?.GroupBy(entry => entry.ProducerId)
             .ToDictionary(batches => batches.Key, batches => (batches.First().LastOffset, batches.Last().LastOffset));
-    }
-
-    public Offset Latest => _offsets.Count > 0 ? new(_offsets.Max) : Offset.None;
 
     public void Write(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers)
     {
-        WholeFile.Write(_files, PathOf(offset.Value), ProducerSnapshot.Write(producers), durable: false);
+        ProducerSnapshot.Write(place, offset, producers);
         _offsets.Add(offset.Value);
     }
 
@@ -44,11 +27,9 @@ internal sealed class ProducerSnapshots
     /// <returns>The offset from which on the snapshot has no batches.</returns>
     public Offset LoadNewest(Offset atOrBelow, ProducerStates into)
     {
-        foreach (var offset in _offsets.Reverse().ToArray())
+        foreach (var offset in _offsets.Reverse().Where(each => each <= atOrBelow.Value).ToArray())
         {
-            if (offset > atOrBelow.Value) continue;
-            var path = PathOf(offset);
-            if (_files.FileExists(path) && ProducerSnapshot.TryRead(WholeFile.ReadUnlessCorrupt(_files, path), out var entries))
+            if (ProducerSnapshot.Read(place, new(offset)) is { } entries)
             {
                 into.Load(entries);
                 return new(offset);
@@ -77,9 +58,7 @@ internal sealed class ProducerSnapshots
 
     private void Delete(long offset)
     {
-        _files.DeleteFile(PathOf(offset));
+        place.Files.DeleteFile(ProducerSnapshot.PathOf(place, new(offset)));
         _offsets.Remove(offset);
     }
-
-    private string PathOf(long offset) => Path.Combine(_directory, SegmentName.Of(new(offset), SegmentName.ProducerSnapshot));
 }

@@ -1,5 +1,5 @@
 using ActorBroker.Journal.Compaction;
-using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Retention;
@@ -9,14 +9,14 @@ internal static class DeadLetterProbe
 {
     /// <summary>Returns whether the first record of the first or the last segment is a dead letter.</summary>
     /// <exception cref="IOException">The disk can't be read.</exception>
-    public static bool HasDeadLetters(this PartitionLog log) => BeginsWithOne(log.Segments.All[0]) || BeginsWithOne(log.Segments.Active);
+    public static bool HasDeadLetters(this PartitionLog log) =>
+        BeginsWithOne(log, log.Segments.All[0]) || BeginsWithOne(log, log.Segments.Active);
 
-    private static bool BeginsWithOne(Segments.LogSegment segment)
+    private static bool BeginsWithOne(PartitionLog log, Segments.LogSegment segment)
     {
-        var file = segment.Acquire();
         try
         {
-            using var batches = new BatchWalk(file, new(segment.BaseOffset, segment.SizeBytes));
+            using var batches = segment.Walk(FrameKey.Start, log.Epochs, neededBytes: 0);
             while (batches.MoveNext())
             {
                 if (batches.Header.Attributes.IsControl) continue;
@@ -28,10 +28,6 @@ internal static class DeadLetterProbe
         catch (RecordFormatException)
         {
             return false; // Nothing could redrive such a record either.
-        }
-        finally
-        {
-            segment.Release();
         }
     }
 }

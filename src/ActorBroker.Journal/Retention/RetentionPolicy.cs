@@ -9,11 +9,10 @@ internal interface ISegmentFacts
 
     long SizeBytes { get; }
 
-    /// <summary>The highest timestamp, or the time of the last write if the records have no timestamps. The getter may read
-    /// files.</summary>
+    /// <summary>The highest timestamp, or the time of the last write if the records have no timestamps.</summary>
     long AgeTimestampMs { get; }
 
-    /// <summary>The first batch's highest timestamp, or -1 if it has none. The getter may read files.</summary>
+    /// <summary>The first batch's highest timestamp, or -1 if it has none.</summary>
     long FirstTimestampMs { get; }
 
     /// <summary>The time of the last write, by the broker's clock.</summary>

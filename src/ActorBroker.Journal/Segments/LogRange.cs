@@ -1,4 +1,3 @@
-using System.Buffers;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using Microsoft.Win32.SafeHandles;
@@ -6,13 +5,11 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorBroker.Journal.Segments;
 
 /// <summary>
-/// Consecutive whole batches of one segment file, to be sent or read on any thread. The file stays open until the range is
+/// Consecutive verified batches of one segment file, to be sent or read on any thread. The file stays open until the range is
 /// disposed, even if the segment is deleted meanwhile.
 /// </summary>
 internal sealed class LogRange : IDisposable
 {
-    private const int LoadBytes = 256 << 10;
-
     private LogSegment? _segment;
 
     internal LogRange(LogSegment segment, ILogFile file, long position, int lengthBytes, Offset firstOffset, Offset endOffset)
@@ -33,9 +30,6 @@ internal sealed class LogRange : IDisposable
     }
 
     public ILogFile File { get; }
-
-    /// <summary>The segment, or null if the range is empty or disposed.</summary>
-    internal LogSegment? Segment => _segment;
 
     /// <summary>The handle for <c>sendfile</c>, or null if the file is in memory.</summary>
     public SafeFileHandle? Handle => File.Handle;
@@ -60,34 +54,14 @@ internal sealed class LogRange : IDisposable
     /// </summary>
     public Offset SegmentOffset { get; }
 
-    /// <summary>True if the offsets of the first batch, or of one shortly before it, may be corrupt.</summary>
-    public bool HasDoubtfulOffsets { get; init; }
+    /// <summary>False if compaction or an accepted loss has left only batches without records.</summary>
+    public bool HasRecords { get; init; }
+
+    /// <summary>True if a batch belongs to a transaction.</summary>
+    public bool HasTransactions { get; init; }
 
     /// <summary>Samples of the bytes are in the page cache, so reading probably does not wait for the disk.</summary>
     public bool IsInMemory => IsEmpty || File.IsCached(Position, LengthBytes);
-
-    /// <summary>Reads the range into the page cache, unless it is there.</summary>
-    /// <exception cref="IOException">The disk can't be read.</exception>
-    /// <exception cref="WouldWaitException">The range is not there, and <see cref="DiskWaits"/> are refused.</exception>
-    public void Load()
-    {
-        if (IsInMemory) return;
-        DiskWaits.ThrowIfRefused();
-        var scratch = ArrayPool<byte>.Shared.Rent(LoadBytes);
-        try
-        {
-            for (var start = 0; start < LengthBytes;)
-            {
-                var count = Read(scratch, start);
-                if (count == 0) return;
-                start += count;
-            }
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(scratch);
-        }
-    }
 
     internal static LogRange Empty(Offset at) => new(at);
 

@@ -1,3 +1,4 @@
+using ActorBroker.Journal.Frames;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
@@ -7,8 +8,7 @@ namespace ActorBroker.Journal.Segments;
 /// <param name="FirstTimestampMs">The first batch's highest timestamp, from which the segment's age is counted. It is -1 if the batch has
 /// no timestamps.</param>
 /// <param name="CreatedMs">The age is counted from this time if the records have no timestamps.</param>
-internal readonly record struct SegmentFill(
-    Offset BaseOffset, long SizeBytes, long FirstTimestampMs, long CreatedMs, int OffsetEntries, int TimeEntries)
+internal readonly record struct SegmentFill(Offset BaseOffset, long SizeBytes, long FirstTimestampMs, long CreatedMs)
 {
     public bool IsEmpty => SizeBytes == 0;
 
@@ -16,20 +16,15 @@ internal readonly record struct SegmentFill(
         batch.LastOffset - BaseOffset > int.MaxValue
         || (!IsEmpty
             && (SizeBytes + batch.SizeBytes > config.SegmentBytes
-                || OffsetEntries >= config.SegmentIndexBytes / OffsetIndex.EntryBytes
-                || TimeEntries >= config.SegmentIndexBytes / TimeIndex.EntryBytes - 1
                 || AgeMs(batch, nowMs) > config.SegmentMs - JitterMs(Math.Min(config.SegmentJitterMs, config.SegmentMs))));
 
     public SegmentFill With(in StagedBatch batch) => this with
     {
         SizeBytes = SizeBytes + batch.SizeBytes,
         FirstTimestampMs = IsEmpty ? batch.MaxTimestampMs : FirstTimestampMs,
-        // Not every batch gets index entries, but this one may.
-        OffsetEntries = OffsetEntries + 1,
-        TimeEntries = TimeEntries + 1,
     };
 
-    public static SegmentFill StartingAt(Offset baseOffset, long nowMs) => new(baseOffset, 0, -1, nowMs, 0, 0);
+    public static SegmentFill StartingAt(Offset baseOffset, long nowMs) => new(baseOffset, 0, -1, nowMs);
 
     private long AgeMs(in StagedBatch batch, long nowMs) =>
         FirstTimestampMs >= 0 && batch.MaxTimestampMs >= 0 ? batch.MaxTimestampMs - FirstTimestampMs : nowMs - CreatedMs;
@@ -41,10 +36,13 @@ internal readonly record struct SegmentFill(
 }
 
 /// <summary>What a segment needs to know of a batch that is added.</summary>
+/// <param name="Tag">See <see cref="Frame"/>.</param>
 /// <param name="SegmentStart">If this offset is set, the log starts a new segment there, with the batch as its first one.</param>
 internal readonly record struct StagedBatch(
-    Offset BaseOffset, Offset LastOffset, long MaxTimestampMs, int SizeBytes, Offset? SegmentStart = null)
+    Offset BaseOffset, Offset LastOffset, Epoch Epoch, long MaxTimestampMs, int SizeBytes, uint Tag, bool IsAbort,
+    Offset? SegmentStart = null)
 {
-    public static StagedBatch Of(in RecordBatchHeader header) => new(
-        header.BaseOffset, header.LastOffset, header.MaxTimestampMs, (int)header.TotalBytes);
+    public static StagedBatch Of(in RecordBatchHeader header, ReadOnlySpan<byte> batch) => new(
+        header.BaseOffset, header.LastOffset, header.LeaderEpoch, header.MaxTimestampMs, (int)header.TotalBytes, Frame.TagOf(batch),
+        header is { Attributes.IsControl: true, HasProducerId: true } && ControlRecord.Of(batch) is { Type: ControlRecordType.Abort });
 }

@@ -26,6 +26,8 @@ internal sealed class SegmentList(ImmutableArray<LogSegment> segments)
         return low;
     }
 
+    public LogSegment Of(Offset offset) => segments[IndexOf(offset)];
+
     public SegmentList With(LogSegment newest) => new(segments.Add(newest));
 
     /// <summary>Replaces <paramref name="count"/> segments by one.</summary>

@@ -34,9 +34,6 @@ internal sealed class SharedFile : IDisposable
     /// <summary>How the file is opened each time.</summary>
     public LogFileMode Mode { get; init; } = LogFileMode.OpenExisting;
 
-    /// <summary>The file calls this action each time it was opened, before its users get it.</summary>
-    public Action<ILogFile>? Opened { get; init; }
-
     /// <summary>The file is renamed, and will be removed when it has no users.</summary>
     public bool IsDeleted { get; private set; }
 
@@ -83,6 +80,34 @@ internal sealed class SharedFile : IDisposable
 
     /// <summary>Flushes the acquired file through <see cref="Sync"/>.</summary>
     public void Flush() => Sync(static file => file.Flush());
+
+    public void Write(ReadOnlySpan<byte> bytes, long position)
+    {
+        var file = Acquire();
+        try
+        {
+            file.Write(bytes, position);
+        }
+        finally
+        {
+            Release();
+        }
+    }
+
+    /// <summary>Sets the file's length, and flushes the file.</summary>
+    public void Shorten(long lengthBytes)
+    {
+        var file = Acquire();
+        try
+        {
+            file.SetLength(lengthBytes);
+            Flush();
+        }
+        finally
+        {
+            Release();
+        }
+    }
 
     /// <summary>Closes the file if it was not used since the last call.</summary>
     public void CloseIfIdle()
@@ -159,15 +184,6 @@ internal sealed class SharedFile : IDisposable
             }
             if (_isRemoved) throw new FileNotFoundException($"{_path} was removed", _path);
             var file = _files.Open(_path, Mode);
-            try
-            {
-                Opened?.Invoke(file);
-            }
-            catch
-            {
-                file.Dispose();
-                throw;
-            }
             _file = file;
             if (file.Handle is not null) _openFiles.Add(_place);
             Volatile.Write(ref _users, 1);

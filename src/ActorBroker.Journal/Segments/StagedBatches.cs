@@ -1,4 +1,7 @@
+using System.Runtime.InteropServices;
+using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -13,13 +16,16 @@ internal sealed class StagedBatches(Offset logEnd)
 
     /// <summary>For each batch that starts a segment, the state of the producers before it.</summary>
     private readonly Queue<IReadOnlyList<ProducerSnapshotEntry>> _snapshots = new();
-    private readonly Queue<AbortedTransaction> _aborted = new();
+    private readonly Queue<Abort?> _aborts = new();
     private SegmentFill _fill;
 
     /// <summary>The offset that the next staged record gets.</summary>
     public Offset EndOffset { get; private set; } = logEnd;
 
     public int Count => _batches.Count;
+
+    /// <summary>The log's epochs before the first of the batches.</summary>
+    public LeaderEpochs EpochsBefore { get; set; } = LeaderEpochs.Empty;
 
     /// <summary>One of the batches starts a new segment.</summary>
     public bool StartsSegment => _snapshots.Count > 0;
@@ -32,17 +38,17 @@ internal sealed class StagedBatches(Offset logEnd)
     /// <param name="placed">The header with the offset and epoch that the batch has in the log.</param>
     /// <param name="producers">The state of the producers before the batch. The call updates it.</param>
     public void Add(
-        ReadOnlyMemory<byte> bytes, in RecordBatchHeader placed, LogSegment active, ProducerStates producers, LogConfig config, long nowMs)
+        ReadOnlyMemory<byte> bytes, in RecordBatchHeader placed, LogSegment active, ProducerLog producers, LogConfig config, long nowMs)
     {
         if (_batches.Count == 0) _fill = active.Fill;
-        var batch = StagedBatch.Of(placed);
+        var batch = StagedBatch.Of(placed, bytes.Span);
         if (_fill.MustRollBefore(batch, config, nowMs))
         {
             // A follower's log has the gaps of a compacted leader. Between two segments a gap would mean that a segment is missing, so the
-            // new one starts at the log's end, unless its index could not have the batch's offset then.
+            // new one starts at the log's end, unless its frames could not have the batch's offset then.
             var start = placed.LastOffset - EndOffset > int.MaxValue ? placed.BaseOffset : EndOffset;
             batch = batch with { SegmentStart = start };
-            _snapshots.Enqueue(producers.ToSnapshot());
+            _snapshots.Enqueue(producers.States.ToSnapshot());
             _fill = SegmentFill.StartingAt(start, nowMs);
         }
         _fill = _fill.With(batch);
@@ -53,12 +59,16 @@ internal sealed class StagedBatches(Offset logEnd)
         var marker = placed.Attributes.IsControl ? ControlRecord.Of(bytes.Span) : null;
         // A broker whose clock is behind would otherwise expire the producer as soon as its clock is corrected.
         var seenMs = Math.Max(nowMs, placed.MaxTimestampMs);
-        if (producers.Update(placed, seenMs, marker) is { } aborted) _aborted.Enqueue(aborted);
+        var aborted = producers.States.Update(placed, seenMs, marker);
+        if (batch.IsAbort) _aborts.Enqueue(producers.IsStale ? null : Abort.Of(placed, aborted));
     }
 
-    /// <summary>The next aborted transaction whose marker is written: its segment needs an entry for it.</summary>
-    public bool TryTakeAborted(Offset logEnd, out AbortedTransaction aborted) =>
-        _aborted.TryPeek(out aborted) && aborted.LastOffset < logEnd && _aborted.TryDequeue(out aborted);
+    /// <summary>Records written batches in their segment.</summary>
+    public void AddTo(LogSegment segment, int first, int count, long nowMs)
+    {
+        foreach (ref readonly var batch in CollectionsMarshal.AsSpan(_batches).Slice(first, count))
+            segment.Add(batch, batch.IsAbort ? _aborts.Dequeue() : null, nowMs);
+    }
 
     /// <summary>The producers for the snapshot at the start of the next new segment.</summary>
     public IReadOnlyList<ProducerSnapshotEntry> TakeSnapshot() => _snapshots.Dequeue();
@@ -80,7 +90,7 @@ internal sealed class StagedBatches(Offset logEnd)
         _batches.Clear();
         _bytes.Clear();
         _snapshots.Clear();
-        _aborted.Clear();
+        _aborts.Clear();
         HaveProducers = false;
         EndOffset = logEnd;
     }

@@ -75,6 +75,11 @@ internal readonly record struct RecordBatchHeader
     /// <summary>The last record's sequence. The sequence after 2147483647 is 0.</summary>
     public int LastSequence => BaseSequence < 0 ? BaseSequence : (int)(((long)BaseSequence + LastOffsetDelta) & int.MaxValue);
 
+    /// <summary>Returns whether the fields could be those of a stored batch within this many bytes. It checks no CRC.</summary>
+    public bool Fits(long bytesLeft) =>
+        Magic == CurrentMagic && TotalBytes is >= SizeBytes and <= int.MaxValue && TotalBytes <= bytesLeft
+        && BaseOffset.Value >= 0 && LastOffsetDelta >= 0 && BaseOffset.Value <= long.MaxValue - LastOffsetDelta - 1 && RecordCount >= 0;
+
     /// <summary>Reads the header without checks.</summary>
     /// <returns>False if there are fewer than 61 bytes.</returns>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out RecordBatchHeader header)

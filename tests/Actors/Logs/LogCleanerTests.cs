@@ -26,7 +26,7 @@ public sealed class LogCleanerTests : ReplicaTest
 
     private const int SegmentRecords = 10;
 
-    private bool IsCompacted => TheLog.LogEndOffset - TheLog.CleanedUpTo <= SegmentRecords;
+    private bool IsCompacted => TheLog.LogEndOffset - TheLog.Compaction.CleanedUpTo <= SegmentRecords;
 
     private PartitionLog TheLog => Assert.Single(Logs.Opened);
 
@@ -49,7 +49,7 @@ public sealed class LogCleanerTests : ReplicaTest
         await FillAsync(replica, batches: 100);
         var read = await Read(replica, TestRead.At(0));
         Assert.Equal((ErrorCode.None, new Offset(0)), (read.Error, read.Range!.FirstOffset));
-        Assert.Equal(Offset.Zero, TheLog.CleanedUpTo);
+        Assert.Equal(Offset.Zero, TheLog.Compaction.CleanedUpTo);
         mayEnd.Set();
         await UntilAsync(() => IsCompacted);
         Assert.True(TheLog.SizeBytes < 3 * Compacted.SegmentBytes);
@@ -87,7 +87,7 @@ public sealed class LogCleanerTests : ReplicaTest
         await FillAsync(replica, batches: 100); // 100 kB, which are read twice.
         var start = TimeProvider.System.GetTimestamp();
         StartCleaner(Parts with { Quota = new RateQuota { PerSecond = 100_000 } });
-        await UntilAsync(() => TheLog.CleanedUpTo > Offset.Zero);
+        await UntilAsync(() => TheLog.Compaction.CleanedUpTo > Offset.Zero);
         // The quota allows the bytes of one second at once.
         Assert.True(TimeProvider.System.GetElapsedTime(start) > TimeSpan.FromSeconds(0.5));
     }
@@ -128,7 +128,7 @@ public sealed class LogCleanerTests : ReplicaTest
         StartCleaner();
         await UntilAsync(() => TheLog.Damage.Contains(Offset.Zero));
         Assert.Null(TheLog.FindDirty(long.MaxValue));
-        Assert.Equal(Offset.Zero, TheLog.CleanedUpTo);
+        Assert.Equal(Offset.Zero, TheLog.Compaction.CleanedUpTo);
     }
 
     /// <summary>Each attempt reads the log before it fails.</summary>

@@ -17,9 +17,9 @@ internal static class LogCommand
 
     private static Command Dump(CommandIo io)
     {
-        var command = new Verb("dump", "Dump the contents of a log segment, index or producer snapshot");
+        var command = new Verb("dump", "Dump the contents of a partition's files");
         var files = command.Argument<string[]>(
-            "FILE", "Files that end in .log, .index, .timeindex, .txnindex or .snapshot", arity: ArgumentArity.ZeroOrMore);
+            "FILE", "Files that end in .log, .frames, .aborts or .producers, or a manifest", arity: ArgumentArity.ZeroOrMore);
         var filesFlag = command.Flag<string?>("--files", "Comma-separated list of files, as an alternative to the FILE argument");
         var deep = command.Switch("--deep-iteration", "Show the individual records in each batch");
         var data = command.Switch("--print-data-log", "Include keys and values");
@@ -60,17 +60,17 @@ internal static class LogCommand
             return Path.GetExtension(file) switch
             {
                 ".log" => new BatchPrinter(output, options).Write(file),
-                ".index" => new EntryPrinter(output).WriteOffsets(file),
-                ".timeindex" => new EntryPrinter(output).WriteTimes(file),
-                ".txnindex" => new EntryPrinter(output).WriteTransactions(file),
-                ".snapshot" => new EntryPrinter(output).WriteProducers(file),
+                ".frames" => new EntryPrinter(output).WriteFrames(file),
+                ".aborts" => new EntryPrinter(output).WriteAborts(file),
+                ".producers" => new EntryPrinter(output).WriteProducers(file),
+                _ when Path.GetFileName(file) is "manifest.1" or "manifest.2" => new EntryPrinter(output).WriteManifest(file),
                 var other => throw new UsageException(
-                    $"{file}: unsupported file type '{other}'. Expected .log, .index, .timeindex, .txnindex or .snapshot"),
+                    $"{file}: unsupported file type '{other}'. Expected .log, .frames, .aborts, .producers or a manifest"),
             };
         }
         catch (ArgumentException e)
         {
-            throw new UsageException(e.Message); // The file's name is not an offset.
+            throw new UsageException(e.Message); // The file's name is not an offset, or its directory's not a partition.
         }
     }
 }

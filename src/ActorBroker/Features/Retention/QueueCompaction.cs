@@ -32,18 +32,18 @@ internal sealed class QueueCompaction(BrokerId self)
             if (finished.Of(log.TopicId, log.HighWatermark) is not { } progress) continue;
             if (image.Queue(log.Partition.Topic) is not { } queue || queue.Id != log.TopicId) continue;
             if (!Applies(progress, self, image.Partition(log.Partition))) continue;
-            log.Finished = RecordsOf(progress, queue.Settings);
+            log.Compaction.Finished = RecordsOf(progress, queue.Settings);
             pinned.Add(log);
         }
 
-        foreach (var log in _pinned.Except(pinned)) log.Finished = null;
+        foreach (var log in _pinned.Except(pinned)) log.Compaction.Finished = null;
         _pinned = pinned;
     }
 
     /// <summary>Withdraws the result of the previous check, which does not know the groups that have committed offsets since.</summary>
     public void Clear()
     {
-        foreach (var log in _pinned) log.Finished = null;
+        foreach (var log in _pinned) log.Compaction.Finished = null;
         _pinned = [];
     }
 

@@ -82,8 +82,6 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
         // The active segment is not compacted, so it must be closed in time.
         SegmentMs = Math.Min(TopicConfigs.SegmentMs.Of(topic), topic.Compact ? TopicConfigs.MaxCompactionLagMs.Of(topic) : long.MaxValue),
         SegmentJitterMs = TopicConfigs.SegmentJitterMs.Of(topic),
-        SegmentIndexBytes = TopicConfigs.SegmentIndexBytes.Of(topic),
-        IndexIntervalBytes = TopicConfigs.IndexIntervalBytes.Of(topic),
         RetentionMs = TopicConfigs.RetentionMs.Of(topic),
         RetentionBytes = TopicConfigs.RetentionBytes.Of(topic),
         AgesByTimestampOnly = TopicConfigs.RetentionTimestampOnly.Of(topic),

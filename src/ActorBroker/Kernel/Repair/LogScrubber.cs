@@ -14,8 +14,7 @@ namespace ActorBroker.Repair;
 /// Verifies each log in one data directory once per <c>log.scrub.interval.ms</c>, in small, throttled steps. It only detects corruption;
 /// the replica requests the repair.
 /// </summary>
-/// <remarks>Logs that something has cast doubt on come first. After a start, the scrubber also checks where each closed segment ends,
-/// which finds lost and truncated files without reading them.</remarks>
+/// <remarks>Logs that something has cast doubt on come first.</remarks>
 internal sealed class LogScrubber : ReceiveActor, IWithTimers
 {
     /// <summary>The logs are open by then, and the broker's start has the disk to itself.</summary>
@@ -37,9 +36,6 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
 
     /// <summary>The logs that were suspected since the last search, so that a failure that repeats causes only one scrub.</summary>
     private readonly HashSet<PartitionLog> _suspects = [];
-
-    /// <summary>The partitions of the directory's start whose segment ends are not checked yet.</summary>
-    private readonly HashSet<TopicPartition> _unchecked;
 
     /// <summary>Null until the first search. Only the work on the disk's queue uses it.</summary>
     private ScrubSchedule? _schedule;
@@ -69,7 +65,6 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
         _disk = environment.Disks.Of(directory.Path);
         _intervalMs = BrokerConfigs.LogScrubIntervalMs.Of(environment.Settings);
         _quota = new() { PerSecond = BrokerConfigs.LogScrubIoMaxBytesPerSecond.Of(environment.Settings), Burst = Burst };
-        _unchecked = [.. directory.Found.Select(found => found.Partition)];
         Receive<Tick>(tick =>
         {
             if (tick == Tick.Search) _isSearchDue = true;
@@ -136,7 +131,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
         {
             if (hasEnded) scrub.Dispose();
             // A log that can't be read counts too, or it would keep the others waiting.
-            if (hasEnded && !scrub.ChecksOnlyEnds && !scrub.Log.IsClosed) _schedule?.Verified(scrub.Log.Partition, _environment.NowMs);
+            if (hasEnded && !scrub.Log.IsClosed) _schedule?.Verified(scrub.Log.Partition, _environment.NowMs);
         }
     }
 
@@ -144,15 +139,9 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
     {
         _isBusy = false;
         if (found.Failure is { } failure) Log.ScrubFailed(_environment.Log, failure, _directory.Path);
-        var queued = _scrubs.Where(scrub => !scrub.ChecksOnlyEnds).Select(scrub => scrub.Log).ToHashSet();
+        var queued = _scrubs.Select(scrub => scrub.Log).ToHashSet();
         _suspects.IntersectWith(queued);
         foreach (var log in found.Due.Where(log => !queued.Contains(log))) Enqueue(log, isUrgent: false);
-        foreach (var partition in _directory.Found.Select(each => each.Partition).Where(_unchecked.Contains))
-        {
-            if (_directory.LogOf(partition) is not { } log) continue;
-            _unchecked.Remove(partition);
-            if (log.SegmentCount > 1) _scrubs.AddFirst(new LogScrub(log, LogScrub.AllOf(log)) { ChecksOnlyEnds = true });
-        }
         _environment.Counts.SetDue(_directory.Path, found.Due.Count);
         Continue();
     }

@@ -38,7 +38,7 @@ internal sealed class FollowerAppends(
             return;
         }
         _isThrottled = isThrottled;
-        _reportedCleaned = PartitionLog.CleanedUpTo;
+        _reportedCleaned = PartitionLog.Compaction.CleanedUpTo;
         var position = new FollowedPartition(
             replica.Topic, replica.Partition.Partition, follower.LeaderEpoch, follower.LogEnd, PartitionLog.LastEpoch)
         {
@@ -66,8 +66,8 @@ internal sealed class FollowerAppends(
     /// <summary>Reports the end of the last compaction to the leader, if a compaction or a truncation has changed it.</summary>
     public void ReportCleaned()
     {
-        if (_reportedCleaned == PartitionLog.CleanedUpTo) return;
-        _reportedCleaned = PartitionLog.CleanedUpTo;
+        if (_reportedCleaned == PartitionLog.Compaction.CleanedUpTo) return;
+        _reportedCleaned = PartitionLog.Compaction.CleanedUpTo;
         environment.Fetchers.Tell(new ReplicaFetchers.Cleaned(replica.Id, _reportedCleaned), replica.Actor);
     }
 
@@ -118,7 +118,7 @@ internal sealed class FollowerAppends(
     private void Append(FetchedPartition fetched)
     {
         if (follower.MissesRemovals(
-            fetched.Compaction, PartitionLog.RemovedBelow, hasOpenTransaction: !PartitionLog.FirstOpenTransaction.IsNone))
+            fetched.Compaction, PartitionLog.Compaction.RemovedBelow, hasOpenTransaction: !PartitionLog.FirstOpenTransaction.IsNone))
         {
             Log.MissesRemovals(environment.Log, replica.Partition, follower.LogEnd, follower.Leader, fetched.Compaction.RemovedBelow);
             Restart(fetched);
@@ -220,7 +220,7 @@ internal sealed class FollowerAppends(
     /// <summary>Adopts the leader's high watermark and log start, after the records are in the log.</summary>
     private void Appended(FetchedPartition fetched)
     {
-        PartitionLog.AdvanceRemovedBelow(fetched.Compaction.RemovedBelow);
+        PartitionLog.Compaction.AdvanceRemovedBelow(fetched.Compaction.RemovedBelow);
         follower.Appended(PartitionLog.LogEndOffset, fetched.HighWatermark, fetched.Records.Length);
         Processed(fetched, succeeded: true);
         AdvanceLogStart(fetched.LogStart);

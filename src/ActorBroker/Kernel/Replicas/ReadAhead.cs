@@ -6,7 +6,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>Loads and verifies a reader's next records while its current ones are being sent, if they come from the disk.</summary>
+/// <summary>Loads a reader's next records while its current ones are being sent, if they come from the disk.</summary>
 /// <remarks>It stays one fetch ahead of one reader, so it takes little of the page cache and of the disk's threads.</remarks>
 internal sealed class ReadAhead(ReplicaDisk disk)
 {
@@ -38,7 +38,7 @@ internal sealed class ReadAhead(ReplicaDisk disk)
     }
 
     /// <summary>Runs a read on a thread that may wait for the disk. If its records are being loaded, it runs afterwards, so that they are
-    /// not verified twice.</summary>
+    /// not read twice.</summary>
     public void Schedule(Offset from, Action read)
     {
         if (_load is { Done.Task.IsCompleted: false } load && load.From == from)
@@ -53,7 +53,7 @@ internal sealed class ReadAhead(ReplicaDisk disk)
         var wasCold = false;
         try
         {
-            wasCold = Verify(log, load.From, upTo, maxBytes);
+            wasCold = LoadIfCold(log, load.From, upTo, maxBytes);
         }
         finally
         {
@@ -61,22 +61,33 @@ internal sealed class ReadAhead(ReplicaDisk disk)
         }
     });
 
-    /// <returns>True if the records were not in the page cache, or not verified yet.</returns>
-    private static bool Verify(PartitionLog log, Offset from, Offset upTo, int maxBytes)
+    /// <returns>True if the records were not in the page cache.</returns>
+    private static bool LoadIfCold(PartitionLog log, Offset from, Offset upTo, int maxBytes)
     {
         try
         {
-            if (log.IsClosed || !log.TryRead(from, upTo, maxBytes, minOneBatch: true, out var range)) return false;
-            using (range)
-            {
-                if (range.IsTrusted()) return false;
-                log.Verify(from, range.LengthBytes);
-                return true;
-            }
+            if (log.IsClosed) return false;
+            var isCold = !IsCached(log, from, upTo, maxBytes);
+            if (isCold && log.TryRead(from, upTo, maxBytes, minOneBatch: true, out var range)) range.Dispose();
+            return isCold;
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e) || log.IsClosed)
         {
             return false; // The reader's own request meets the same failure, and reports it.
+        }
+    }
+
+    private static bool IsCached(PartitionLog log, Offset from, Offset upTo, int maxBytes)
+    {
+        try
+        {
+            using var refusal = DiskWaits.Refuse();
+            if (log.TryRead(from, upTo, maxBytes, minOneBatch: true, out var range)) range.Dispose();
+            return true;
+        }
+        catch (WouldWaitException)
+        {
+            return false;
         }
     }
 }

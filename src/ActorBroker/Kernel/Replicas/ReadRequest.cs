@@ -120,7 +120,7 @@ internal abstract class ReadRequest
     /// <summary>True if a thread of the disk has read the records into the page cache, and has sent this request again.</summary>
     internal bool IsLoaded { get; set; }
 
-    /// <summary>True if the batches must be verified even if they are in the page cache and this process has written them.</summary>
+    /// <summary>True if the batches must be verified even if this process has just written them.</summary>
     internal bool Distrusts { get; set; }
 
     /// <summary>Why that thread could not read the records. No serving thread repeats such a read, which may take many seconds.</summary>

@@ -100,7 +100,7 @@ internal sealed partial class ReplicaActor
         if (_state is null or OfflineState || _isStopping || at.IsNone || _disk!.PartitionLog!.Damage.Contains(at)) return;
         if (WritesInBackground(new Replica.CorruptionFound(at))) return;
         var log = _disk.PartitionLog;
-        _disk.TryRun("verifying records", () => log.Verify(at, bytes: 1), static _ => { });
+        _disk.TryRun("verifying records", () => log.Verify(at), static _ => { });
     }
 
     private void RunRepairStep(Replica.RepairStep step)

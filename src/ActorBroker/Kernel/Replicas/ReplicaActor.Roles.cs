@@ -30,7 +30,7 @@ internal sealed partial class ReplicaActor
         else FlushAndTakeRole(_state, _asker);
     }
 
-    private void Open(IActorRef asker) => _disk!.Open(_assigned!.Log with { HighestEpoch = _assigned.Image.LeaderEpoch }, failure =>
+    private void Open(IActorRef asker) => _disk!.Open(_assigned!.Log, failure =>
     {
         if (failure is null)
         {

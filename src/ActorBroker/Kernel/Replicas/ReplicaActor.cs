@@ -371,7 +371,7 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
     private void PublishOffsets(ReplicaState state)
     {
         _disk!.PartitionLog!.HighWatermark = _replica!.HighWatermark = state.HighWatermark;
-        _disk.PartitionLog.CleanedByOthers = state.CleanedByOthers;
+        _disk.PartitionLog.Compaction.CleanedByOthers = state.CleanedByOthers;
         _replica.LogStart = state.LogStart;
     }
 

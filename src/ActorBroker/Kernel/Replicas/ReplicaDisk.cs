@@ -192,7 +192,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
             failure = e;
         }
         Written(failure, written);
-        if (PartitionLog.IsWriteBackDue) FlushIfDue();
+        if (PartitionLog.Flushes.IsWriteBackDue) FlushIfDue();
     }
 
     /// <summary>Starts a flush, unless one runs. The replica's actor passes the result to <see cref="Flushed"/>.</summary>
@@ -205,7 +205,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
         {
             var log = PartitionLog!;
             var group = log.Config.HasFlushRule ? _queue.Flushes : _queue.BulkFlushes;
-            group.Submit(isWriteBack ? log.BeginWriteBack() : log.BeginFlush(), replica.Actor);
+            group.Submit(isWriteBack ? log.Flushes.BeginWriteBack() : log.BeginFlush(), replica.Actor);
             _isFlushing = true;
         }
         catch (LogStorageException e)
@@ -219,8 +219,8 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     public void FlushIfDue()
     {
         if (!IsIdle || PartitionLog!.IsOffline) return;
-        if (PartitionLog.IsWriteBackDue) Flush(isWriteBack: true);
-        else if (PartitionLog.IsFlushDue(environment.NowMs)) Flush();
+        if (PartitionLog.Flushes.IsWriteBackDue) Flush(isWriteBack: true);
+        else if (PartitionLog.Flushes.IsDue(environment.NowMs)) Flush();
     }
 
     /// <returns>Whether the flush succeeded.</returns>

@@ -21,9 +21,6 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     /// <summary>The delayed fetches of followers that found nothing, and have had no news since.</summary>
     private readonly List<ReadRequest> _idleFollowers = [];
 
-    /// <summary>Null until the first read that has records to send, because most replicas of a large broker are idle.</summary>
-    private RepeatedReads? _repeated;
-
     /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => _disk.PartitionLog!;
 
@@ -45,7 +42,6 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             error = ErrorCode.NotLeaderOrFollower;
         // Divergence takes precedence over an offset out of range, because the log of a diverging follower may be longer than this log.
         if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && Diverges(read)) error = ErrorCode.None;
-        else if (error == ErrorCode.None && MayDiverge(read)) error = ErrorCode.KafkaStorageError;
         else if (error == ErrorCode.None && !TryFind(state, read, upTo, out error)) return;
         if (read.Watches && error == ErrorCode.None) Delay(state, read, upTo);
         read.Answer(error, state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart, upTo);
@@ -106,7 +102,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     }
 
     private CompactionBounds BoundsOf(LeaderState leader) =>
-        new(Offset.Min(leader.CleanedByOthers, PartitionLog.CleanedUpTo), PartitionLog.RemovedBelow);
+        new(Offset.Min(leader.CleanedByOthers, PartitionLog.Compaction.CleanedUpTo), PartitionLog.Compaction.RemovedBelow);
 
     /// <summary>Compares the reader's log with this replica's log by the epoch of the reader's last record.</summary>
     private bool Diverges(ReadRequest read)
@@ -118,12 +114,6 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         return true;
     }
 
-    /// <summary>A follower whose log can't be compared must wait for the repair. It would take its last records for committed, and this
-    /// log would then be repaired from them.</summary>
-    private bool MayDiverge(ReadRequest read) =>
-        read.IsFollower && PartitionLog.Damage.FirstFrom(read.From + -1) is { } corrupt && corrupt.From < read.From
-        && PartitionLog.MayHaveEndedBefore(read.LastFetchedEpoch, corrupt.To);
-
     private ErrorCode Find(ReplicaState state, ReadRequest read, Offset upTo)
     {
         if (state is LeaderState leader)
@@ -134,8 +124,6 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
                 if (error != ErrorCode.None) return error;
                 leader.FollowerCleaned(read.Follower, read.FollowerCleanedUpTo);
                 read.Compaction = BoundsOf(leader);
-                // No CRC covers a batch's offset and epoch, so a follower that catches up would copy wrong ones.
-                read.Distrusts = !leader.IsInSync(read.Follower) && read.From < leader.HighWatermark;
                 if (IsOverQuota(leader, read)) return NothingFor(read);
             }
             else if (HasPreferredReplica(leader, read)) return ErrorCode.None;
@@ -171,7 +159,6 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (read.From >= upTo) return NothingFor(read);
         try
         {
-            read.Distrusts |= !read.IsLoaded && (read.IsCopy || _repeated?.IsRepeated(read.From, environment.Now) is true);
             if (read.LoadFailure is { } failure) ExceptionDispatchInfo.Throw(failure);
             if (Search(PartitionLog, read, upTo) is not var (from, range, aborted)) return ErrorCode.OffsetOutOfRange;
             read.From = from;
@@ -184,7 +171,6 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
                     Log.ShortOfHandles(environment.Log, count, environment.Handles.Limit);
                 return NothingFor(read);
             }
-            if (!range.IsEmpty) (_repeated ??= new()).Sent(from, range.EndOffset);
             _ahead.After(range, read.IsLoaded, from, upTo, read.MaxBytes);
             read.Aborted = aborted;
             read.Found(range.IsEmpty ? null : range, endsEarly: !range.IsEmpty && PartitionLog.HasRecordsAfter(range), null);
@@ -242,55 +228,20 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         replica.Actor.Tell(read, ActorRefs.NoSender);
     });
 
-    /// <summary>Finds the records, verifies those that can't be trusted, and loads them into the page cache, so that the thread that sends
-    /// them need not wait.</summary>
+    /// <summary>Finds and verifies the records, which loads them into the page cache, so that the thread that sends them need not
+    /// wait.</summary>
     /// <returns>Null if the offset is out of range.</returns>
-    private static (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Search(
-        PartitionLog log, ReadRequest read, Offset upTo)
+    private (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Search(PartitionLog log, ReadRequest read, Offset upTo)
     {
-        (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? found;
-        try
-        {
-            found = Locate(log, read, upTo);
-        }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt && !read.IsLoaded && !log.Damage.Contains(read.From))
-        {
-            // The corrupt offsets become known, so the next search steps around them.
-            log.Verify(read.From, bytes: read.MaxBytes);
-            return Locate(log, read, upTo);
-        }
-        if (found is not var (from, range, _)) return null;
-        try
-        {
-            if (read.IsLoaded) range.Load();
-            if (!NeedsVerification(read, range)) return found;
-            log.Verify(from, range.LengthBytes);
-        }
-        catch // The caller receives no range, so this method must release the file.
-        {
-            range.Dispose();
-            throw;
-        }
-        range.Dispose();
-        return Locate(log, read, upTo);
-    }
-
-    /// <summary>A coordinator's replay ends at an empty range, which may be a gap at the log's end or a batch with a corrupt
-    /// offset.</summary>
-    private static bool NeedsVerification(ReadRequest read, LogRange range) =>
-        range.IsEmpty ? read is { ToLogEnd: true, MinOneBatch: true } : !read.IsLoaded && (read.Distrusts || !range.IsTrusted());
-
-    private static (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Locate(
-        PartitionLog log, ReadRequest read, Offset upTo)
-    {
+        long? nowMs = read.Distrusts ? null : environment.NowMs;
         var from = read.From;
         IReadOnlyList<AbortedTransaction> aborted = [];
         if (from >= upTo) return (from, LogRange.Empty(from), aborted);
         var isFound = read.OnlyCommitted
-            ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted, skipsResets: read.NeedsRecords)
+            ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted, read.NeedsRecords, nowMs)
             : log.TryRead(
-                from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd, skipsResets: read.NeedsRecords);
-        if (isFound && read.NeedsRecords && !range.IsEmpty && LogReading.IsEmptyUpTo(range, upTo, ignoresResets: true))
+                from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd, read.NeedsRecords, nowMs);
+        if (isFound && read.NeedsRecords && range is { IsEmpty: false, HasRecords: false } && range.EndOffset == upTo)
         {
             range.Dispose();
             range = LogRange.Empty(from);

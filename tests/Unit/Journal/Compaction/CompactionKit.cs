@@ -29,7 +29,7 @@ internal static class CompactionKit
     {
         log.Flush();
         log.HighWatermark = log.LogEndOffset;
-        log.CleanedByOthers = new(long.MaxValue);
+        log.Compaction.CleanedByOthers = new(long.MaxValue);
     }
 
     /// <summary>Compacts the log if that is due, as the broker does, but at once.</summary>

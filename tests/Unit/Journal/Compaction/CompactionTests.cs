@@ -32,7 +32,7 @@ public sealed class CompactionTests
         Assert.True(log.Compact());
         // The active segment is not compacted, so its record does not replace another one.
         Assert.Equal([new(new(1), "b", "1"), new(new(2), "a", "2"), new(new(3), "c", "1"), new(new(4), "a", "3")], log.Records());
-        Assert.Equal(4, log.CleanedUpTo.Value);
+        Assert.Equal(4, log.Compaction.CleanedUpTo.Value);
         Assert.False(log.Compact());
     }
 
@@ -259,7 +259,7 @@ public sealed class CompactionTests
             Assert.Single(_disk.Names(".log.deleted"));
             now += Small.FileDeleteDelayMs;
         }
-        Assert.Equal(5, log.CleanedUpTo.Value);
+        Assert.Equal(5, log.Compaction.CleanedUpTo.Value);
     }
 
     [Fact]
@@ -398,13 +398,13 @@ public sealed class CompactionTests
                 case < 9:
                     log.Commit();
                     if (log.Compact(now, maxKeyBytes: random.Next(3) == 0 ? 24 * random.Next(1, 6) : 10_000))
-                        model.Compact(log.CleanedUpTo, now);
+                        model.Compact(log.Compaction.CleanedUpTo, now);
                     break;
                 default:
                     var checkpoint = CheckpointedOffsets.None with
                     {
                         IsClean = random.Next(2) == 0,
-                        CleanedUpTo = log.CleanedUpTo,
+                        CleanedUpTo = log.Compaction.CleanedUpTo,
                         HighWatermark = log.HighWatermark,
                     };
                     log.Close(checkpoint.IsClean);

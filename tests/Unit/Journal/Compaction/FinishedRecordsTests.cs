@@ -29,7 +29,7 @@ public sealed class FinishedRecordsTests
     public void The_segments_behind_an_unfinished_message_shrink_and_are_merged()
     {
         using var log = Filled(Queue, 201);
-        log.Finished = Finished(start: 0, (1, 201, 0));
+        log.Compaction.Finished = Finished(start: 0, (1, 201, 0));
         CompactAll(log);
         Assert.Equal([0, 200], OffsetsOf(log));
         Assert.InRange(log.SegmentCount, 2, 4);
@@ -42,7 +42,7 @@ public sealed class FinishedRecordsTests
     public void Nothing_is_removed_unless_the_log_is_of_a_queue_that_deletes_consumed_records(bool isQueue, bool deletesConsumed)
     {
         using var log = Filled(Queue with { CompactsFinished = isQueue, DeletesConsumed = deletesConsumed }, 30);
-        log.Finished = Finished(start: 0, (1, 30, 0));
+        log.Compaction.Finished = Finished(start: 0, (1, 30, 0));
         Assert.False(log.Compact());
     }
 
@@ -50,7 +50,7 @@ public sealed class FinishedRecordsTests
     public void A_queue_that_finishes_its_messages_roughly_in_order_is_not_read()
     {
         using var log = Filled(Queue, 30);
-        log.Finished = Finished(start: 16, (17, 19, 0));
+        log.Compaction.Finished = Finished(start: 16, (17, 19, 0));
         Assert.False(log.Compact());
     }
 
@@ -60,7 +60,7 @@ public sealed class FinishedRecordsTests
         using var log = Filled(Queue, 8);
         for (var i = 0; i < 22; i++) log.Append(Batch(("0", Body)), epoch: 1);
         log.Commit();
-        log.Finished = Finished(start: 0, (1, 30, 0));
+        log.Compaction.Finished = Finished(start: 0, (1, 30, 0));
         CompactAll(log);
         Assert.Equal([0, .. Enumerable.Range(8, 22)], OffsetsOf(log));
     }
@@ -69,11 +69,11 @@ public sealed class FinishedRecordsTests
     public void A_mostly_unfinished_segment_is_read_again_only_after_a_change_and_a_delay()
     {
         using var log = Filled(Queue, 11);
-        log.Finished = Finished(start: 0, (8, 10, 0));
+        log.Compaction.Finished = Finished(start: 0, (8, 10, 0));
         Assert.True(log.Compact());
         Assert.Equal(11, log.Records().Count);
         Assert.False(log.Compact(TestBatch.Time + 3_600_000));
-        log.Finished = Finished(start: 0, (1, 10, 0));
+        log.Compaction.Finished = Finished(start: 0, (1, 10, 0));
         Assert.False(log.Compact(TestBatch.Time + 999));
         Assert.True(log.Compact(TestBatch.Time + 1000));
         Assert.Equal([0, 10], OffsetsOf(log));
@@ -83,9 +83,9 @@ public sealed class FinishedRecordsTests
     public void A_large_active_segment_is_closed_when_it_is_mostly_finished_but_pinned()
     {
         using var log = Filled(Queue with { SegmentBytes = 64 << 20 }, 4000);
-        log.Finished = Finished(start: 3000, (3001, 4000, 0));
+        log.Compaction.Finished = Finished(start: 3000, (3001, 4000, 0));
         Assert.False(log.MustRollForCompaction(TestBatch.Time));
-        log.Finished = Finished(start: 0, (1, 4000, 0));
+        log.Compaction.Finished = Finished(start: 0, (1, 4000, 0));
         log.ApplyRetention(TestBatch.Time);
         log.Commit();
         CompactAll(log);
@@ -118,7 +118,7 @@ public sealed class FinishedRecordsTests
                 where record.Offset < start
                     || ranges.Any(each => each.From <= record.Offset && record.Offset < each.To && level >= each.Level)
                 select record.Offset);
-            log.Finished = Finished(start, new Epoch(producers.Epoch), ranges);
+            log.Compaction.Finished = Finished(start, new Epoch(producers.Epoch), ranges);
             CompactAll(log, TestBatch.Time + (step * 3_600_000L));
             if (random.Next(3) == 0) log = Reopened(log, disk, isClean: random.Next(2) == 0);
 

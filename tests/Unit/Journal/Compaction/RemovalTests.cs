@@ -28,7 +28,7 @@ public sealed class RemovalTests
     public void A_tombstone_stays_until_all_replicas_have_compacted_past_it()
     {
         using var log = Filled(Small, Batch(("a", "1")), Batch(("a", null)), Batch(("x", "1")));
-        log.CleanedByOthers = new(1);
+        log.Compaction.CleanedByOthers = new(1);
         Assert.True(log.Compact());
         log.Append(Batch(("y", "1")));
         log.Flush();
@@ -37,10 +37,10 @@ public sealed class RemovalTests
         Assert.Equal(["a", "x", "y"], log.Records().Select(record => record.Key));
         Assert.False(log.Compact(Later));
 
-        log.CleanedByOthers = new(2);
+        log.Compaction.CleanedByOthers = new(2);
         Assert.True(log.Compact(Later));
         Assert.Equal(["x", "y"], log.Records().Select(record => record.Key));
-        Assert.Equal(2, log.RemovedBelow.Value);
+        Assert.Equal(2, log.Compaction.RemovedBelow.Value);
         Assert.False(log.Compact(Later));
     }
 
@@ -53,12 +53,12 @@ public sealed class RemovalTests
             Batch(transactional with { BaseSequence = 1 }, ("b", "1")), new ControlRecord(ControlRecordType.Commit, 0).ToBatch(Now, 7, 0),
             Batch(("x", "1")));
         log.Config = Small with { SegmentBytes = 10_000 };
-        log.CleanedByOthers = new(1);
+        log.Compaction.CleanedByOthers = new(1);
         Assert.True(log.Compact());
         Assert.False(log.Compact(Later));
         Assert.Equal([1, 2, 3, 4], BaseOffsets());
 
-        log.CleanedByOthers = new(2);
+        log.Compaction.CleanedByOthers = new(2);
         Assert.True(log.Compact(Later));
         Assert.Equal([2, 3, 4], BaseOffsets());
         Assert.False(log.Compact(Later));
@@ -113,7 +113,7 @@ public sealed class RemovalTests
         var log = Filled(Small, Batch(("a", "1")), Batch(("a", null)), Batch(("x", "1")));
         Assert.True(log.Compact());
         log.Close(clean: true);
-        using var reopened = _disk.Open(Small, CheckpointedOffsets.None with { IsClean = true, CleanedUpTo = log.CleanedUpTo });
+        using var reopened = _disk.Open(Small, CheckpointedOffsets.None with { IsClean = true, CleanedUpTo = log.Compaction.CleanedUpTo });
         reopened.Commit();
         Assert.False(reopened.Compact(Later - 1));
         Assert.True(reopened.Compact(Later));
@@ -148,9 +148,9 @@ public sealed class RemovalTests
     public void A_leader_with_a_part_of_the_log_claims_no_removals_after_its_end()
     {
         using var log = Filled(Small, Batch(("a", "1")));
-        log.AdvanceRemovedBelow(new(50));
+        log.Compaction.AdvanceRemovedBelow(new(50));
         log.BeginEpoch(new Epoch(1));
-        Assert.Equal(1, log.RemovedBelow.Value);
+        Assert.Equal(1, log.Compaction.RemovedBelow.Value);
     }
 
     private PartitionLog Filled(LogConfig config, params byte[][] batches)

@@ -186,7 +186,7 @@ public sealed class LogDirectoryTests
         using (var directory = Open())
         {
             var log = directory.OpenLog(Orders, Id, config, TestBatch.Time);
-            Assert.Equal(2, log.CleanedUpTo.Value);
+            Assert.Equal(2, log.Compaction.CleanedUpTo.Value);
             Assert.Null(log.FindDirty(TestBatch.Time));
             log.TruncateTo(new(1), TestBatch.Time); // New records get the offsets from 1 on, and must be compacted.
             _files.CutPower();

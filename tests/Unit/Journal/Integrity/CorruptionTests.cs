@@ -393,8 +393,8 @@ public sealed partial class CorruptionTests
         Filled(12).Close(clean: true);
         var newer = new CheckpointedOffsets(IsClean: true, new(30), Offset.Zero, new(30)) { CleanedUpTo = new(20), RemovedBelow = new(20) };
         using var log = _disk.Open(Flushed, newer);
-        Assert.Equal(Offset.Zero, log.CleanedUpTo);
-        Assert.Equal(log.LogEndOffset, log.RemovedBelow);
+        Assert.Equal(Offset.Zero, log.Compaction.CleanedUpTo);
+        Assert.Equal(log.LogEndOffset, log.Compaction.RemovedBelow);
     }
 
     [Fact]

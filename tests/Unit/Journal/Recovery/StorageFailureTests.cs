@@ -288,14 +288,14 @@ public sealed class StorageFailureTests
         log.Flush(TestBatch.Time);
         log.AppendMany(2);
         Assert.False(log.MustFlushBeforeAcknowledging);
-        Assert.False(log.IsFlushDue(TestBatch.Time + 999));
-        Assert.True(log.IsFlushDue(TestBatch.Time + 1000));
+        Assert.False(log.Flushes.IsDue(TestBatch.Time + 999));
+        Assert.True(log.Flushes.IsDue(TestBatch.Time + 1000));
         log.AppendMany(1);
         Assert.True(log.MustFlushBeforeAcknowledging);
-        Assert.True(log.IsFlushDue(TestBatch.Time));
+        Assert.True(log.Flushes.IsDue(TestBatch.Time));
         log.Flush(TestBatch.Time);
         Assert.False(log.MustFlushBeforeAcknowledging);
-        Assert.False(log.IsFlushDue(TestBatch.Time + 5000));
+        Assert.False(log.Flushes.IsDue(TestBatch.Time + 5000));
     }
 
     private static string EpochsOf(PartitionLog log) =>

@@ -39,7 +39,7 @@ public sealed class WriteBackTests
             Assert.InRange(segment.SizeBytes - end, 0, segment == log.Segments.Active ? WriteBack.MinStepBytes : 0);
         }
         Assert.Equal(Offset.Zero, log.RecoveryPoint);
-        Assert.True(log.IsFlushDue(TestBatch.Time));
+        Assert.True(log.Flushes.IsDue(TestBatch.Time));
     }
 
     [Fact]
@@ -47,12 +47,12 @@ public sealed class WriteBackTests
     {
         using var log = _disk.Open();
         log.AppendMany(7, valueBytes: BatchBytes);
-        Assert.True(log.IsWriteBackDue);
+        Assert.True(log.Flushes.IsWriteBackDue);
         log.Config = log.Config with { FlushMs = 1000 };
-        Assert.False(log.IsWriteBackDue);
+        Assert.False(log.Flushes.IsWriteBackDue);
         log.Config = log.Config with { FlushMs = long.MaxValue };
         log.Flush();
-        Assert.False(log.IsWriteBackDue);
+        Assert.False(log.Flushes.IsWriteBackDue);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class WriteBackTests
     {
         using var log = _disk.Open(new() { SegmentBytes = 2 << 20 });
         log.AppendMany(7, valueBytes: BatchBytes);
-        Assert.Equal((4, false, true), (log.SegmentCount, log.IsWriteBackDue, log.IsFlushDue(TestBatch.Time)));
+        Assert.Equal((4, false, true), (log.SegmentCount, log.Flushes.IsWriteBackDue, log.Flushes.IsDue(TestBatch.Time)));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class WriteBackTests
         using var log = _disk.Open();
         log.AppendMany(7, valueBytes: BatchBytes);
         _disk.Files.Fault = FaultyFileSystem.InputOutputError;
-        Assert.Throws<LogStorageException>(log.BeginWriteBack().Run);
+        Assert.Throws<LogStorageException>(log.Flushes.BeginWriteBack().Run);
         _disk.Files.Fault = null;
         Assert.Throws<LogStorageException>(() => log.Flush());
         Assert.Equal((true, Offset.Zero), (log.IsOffline, log.RecoveryPoint));
@@ -107,10 +107,10 @@ public sealed class WriteBackTests
 
     private static void WriteBackAll(PartitionLog log)
     {
-        for (var steps = 0; log.IsWriteBackDue; steps++)
+        for (var steps = 0; log.Flushes.IsWriteBackDue; steps++)
         {
             Assert.InRange(steps, 0, 10);
-            var step = log.BeginWriteBack();
+            var step = log.Flushes.BeginWriteBack();
             step.Run();
             log.CompleteFlush(step, TestBatch.Time);
         }

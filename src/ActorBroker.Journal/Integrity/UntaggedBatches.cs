@@ -1,0 +1,88 @@
+using ActorBroker.Journal.Epochs;
+using ActorBroker.Journal.Frames;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Journal.Integrity;
+
+/// <summary>Confirms the offsets and epochs of batches whose tags are lost or were never written. Their own CRCs don't cover these
+/// fields.</summary>
+/// <remarks>If the sum of the tags is known and matches, it confirms all of them. Otherwise each field needs a second witness: the
+/// manifest's epochs, or the batch before or after it.</remarks>
+internal sealed class UntaggedBatches
+{
+    private readonly ChunkReader _chunk;
+    private readonly Frame _frame;
+    private readonly LeaderEpochs _epochs;
+    private readonly Offset _knownEnd;
+    private readonly bool _matchesDigest;
+
+    /// <summary>The epoch of the last confirmed batch.</summary>
+    private Epoch _epoch;
+
+    /// <summary>The position of a batch that overlaps its predecessor. Either offset may be the wrong one.</summary>
+    private long _overlapping = -1;
+
+    public UntaggedBatches(ChunkReader chunk, in Frame frame, LeaderEpochs epochs, Offset knownEnd)
+    {
+        _chunk = chunk;
+        _frame = frame;
+        _epochs = epochs;
+        _knownEnd = knownEnd;
+        _epoch = frame.Kind == FrameKind.Unknown ? frame.Epoch : Epoch.None;
+        _matchesDigest = frame.Kind == FrameKind.Summary && MatchesDigest();
+    }
+
+    /// <param name="header">A batch whose CRC is right.</param>
+    /// <param name="continues">True if it directly follows the last intact batch, in both position and offset.</param>
+    public bool Confirms(long position, in RecordBatchHeader header, bool continues)
+    {
+        if (_matchesDigest) return true;
+        var end = position + header.TotalBytes;
+        var successor = HeaderAt(end);
+        if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To) return false;
+        var following = successor?.BaseOffset ?? (end == _frame.End ? _frame.To : Offset.None);
+        // Without any record, a batch between two gaps is what compaction leaves. A digest that does not match may be about this batch.
+        var fitsGap = _frame.Kind == FrameKind.Unknown && successor?.BaseOffset > header.NextOffset && position != _overlapping;
+        if (continues || following == header.NextOffset || header.NextOffset == _knownEnd || fitsGap)
+        {
+            _epoch = header.LeaderEpoch;
+            return true;
+        }
+        if (position != _overlapping) _overlapping = end;
+        return false;
+    }
+
+    /// <summary>Returns where a corrupt batch ends, if its length leads to another header. Its records are not searched then, because a
+    /// value may itself contain batches.</summary>
+    public long? EndOfCorrupt(long position) =>
+        HeaderAt(position) is { } corrupt && position + corrupt.TotalBytes is var end
+            && (_matchesDigest || HeaderAt(end)?.BaseOffset == corrupt.NextOffset)
+            ? end
+            : null;
+
+    private bool ConfirmsEpoch(in RecordBatchHeader header, RecordBatchHeader? successor)
+    {
+        var epoch = header.LeaderEpoch;
+        var recorded = _epochs.At(header.LastOffset);
+        if (epoch < _epoch || (_frame.Kind == FrameKind.Summary && epoch > _frame.Epoch)) return false;
+        if (!recorded.IsNone && epoch <= _epochs.Latest) return epoch == recorded;
+        // The manifest is lost or outdated.
+        return epoch == _epoch || (successor is { } next ? next.LeaderEpoch >= epoch : recorded.IsNone || epoch == _frame.Epoch);
+    }
+
+    private bool MatchesDigest()
+    {
+        var digest = _frame.DigestBefore;
+        var position = _frame.Start;
+        for (; HeaderAt(position) is { } header; position += header.TotalBytes)
+            digest += Frame.TagOf(_chunk.At(position, RecordBatchHeader.SizeBytes));
+        return position == _frame.End && digest == _frame.Digest;
+    }
+
+    private RecordBatchHeader? HeaderAt(long position) =>
+        position < _frame.End && RecordBatchHeader.TryRead(_chunk.At(position, RecordBatchHeader.SizeBytes), out var header)
+            && header.Fits(_frame.End - position)
+            ? header
+            : null;
+}
