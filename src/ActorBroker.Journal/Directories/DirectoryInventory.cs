@@ -1,5 +1,6 @@
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Format;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal.Directories;

@@ -1,6 +1,7 @@
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Format;
 using ActorBroker.Journal.Migration;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;

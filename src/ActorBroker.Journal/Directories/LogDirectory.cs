@@ -3,6 +3,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Format;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Migration;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 

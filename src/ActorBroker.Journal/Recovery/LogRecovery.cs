@@ -135,7 +135,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             ReadEpochs(segment);
             if (logBytes > segment.SizeBytes) FrameRest(segment, nextBase);
             segment.Resume();
-            if (nextBase - segment.EndOffset <= LargestMissingRange) InsertMissing(index + 1, new(segment.EndOffset, nextBase.Value));
+            if (nextBase is { } next && next - segment.EndOffset <= LargestMissingRange) InsertMissing(index + 1, new(segment.EndOffset, next));
         }
         else if (segment.Frames.View.Count > 1 && _folder.BytesOf(segment.Id, SegmentName.Frames) < FrameFile.BytesOf(segment.Frames.View.Count))
             segment.Frames.IsDamaged = true;

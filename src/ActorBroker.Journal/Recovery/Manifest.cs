@@ -4,6 +4,7 @@ using ActorBroker.Journal.Format;
 using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Journal.Recovery;
 

@@ -4,6 +4,7 @@ using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Journal.Segments;
 

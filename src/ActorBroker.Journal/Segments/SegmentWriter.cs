@@ -2,6 +2,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Frames;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Journal.Segments;
 
