@@ -92,9 +92,9 @@ internal static class ControllerStorage
     /// <summary>The folder of the voter's journal.</summary>
     public static string JournalIn(string folder, bool isClustered) => Path.Combine(folder, isClustered ? Quorum : Journal);
 
-    /// <summary>The folders of the journals that exist, of either kind of broker.</summary>
-    public static IEnumerable<string> JournalsIn(ILogFileSystem files, string folder) =>
-        new[] { Journal, Quorum }.Select(name => Path.Combine(folder, name)).Where(files.DirectoryExists);
+    /// <summary>Like <see cref="JournalIn"/>, for a stopped broker whose configuration is unknown.</summary>
+    public static string FindJournal(ILogFileSystem files, string folder) =>
+        JournalIn(folder, isClustered: !files.DirectoryExists(Path.Combine(folder, Journal)));
 
     private static void CheckFolder(ILogFileSystem files, string folder, BrokerOptions options)
     {

@@ -1,3 +1,4 @@
+using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
@@ -23,14 +24,13 @@ internal static class OfflineDowngrade
         try
         {
             foreach (var directory in directories) all.Add(Open(files, directory, logger));
-            var metadata = directories.Select(path => Path.Combine(path, DirectoryOwnership.MetadataFolder))
-                .FirstOrDefault(files.DirectoryExists);
-            // The journal comes first: an earlier release starts once the data directories have its format.
-            if (metadata is not null)
-                foreach (var journal in ControllerStorage.JournalsIn(files, metadata))
-                    all.Insert(0, DirectoryDowngrade.Open(files.MakePrivate(journal), journal, logger));
             if (all.TrueForAll(each => each.IsDone)) return false;
-            foreach (var each in all) each.Prepare(time.GetUtcNow().ToUnixTimeMilliseconds());
+            var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            foreach (var each in all) each.Prepare(nowMs);
+            // An earlier release starts once the data directories have its format, so the journal must have it before.
+            foreach (var folder in directories.Select(path => Path.Combine(path, DirectoryOwnership.MetadataFolder)))
+                if (files.DirectoryExists(folder))
+                    DowngradeJournal(files.MakePrivate(folder), ControllerStorage.FindJournal(files, folder), nowMs, logger);
             foreach (var each in all) each.Commit();
             return true;
         }
@@ -38,6 +38,15 @@ internal static class OfflineDowngrade
         {
             foreach (var each in all) each.Dispose();
         }
+    }
+
+    private static void DowngradeJournal(ILogFileSystem files, string journal, long nowMs, ILogger logger)
+    {
+        OldVoterFiles.Downgrade(files, journal);
+        if (!files.DirectoryExists(journal)) return; // The broker is not a voter.
+        using var downgrade = DirectoryDowngrade.Open(files, journal, logger);
+        downgrade.Prepare(nowMs);
+        downgrade.Commit();
     }
 
     private static DirectoryDowngrade Open(ILogFileSystem files, string directory, ILogger logger)
