@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using ActorBroker.Core.Replicas;
+using ActorBroker.Journal;
 using ActorBroker.Journal.Keys;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;

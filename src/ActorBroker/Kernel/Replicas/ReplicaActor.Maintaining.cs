@@ -1,4 +1,5 @@
 using ActorBroker.Core.Replicas;
+using ActorBroker.Journal;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Replicas;
+using ActorBroker.Journal;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Fetching;
 using Akka.Actor;

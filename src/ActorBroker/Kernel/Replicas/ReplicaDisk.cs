@@ -177,22 +177,23 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     /// a new segment is left to the background.</param>
     public void Write(Action<Exception?> written, bool isUrgent = false)
     {
-        if (PartitionLog!.WritingRolls || (PartitionLog.WritingMayWait && !isUrgent && !_holdsFlushes))
+        var log = PartitionLog!;
+        if (log.WritingRolls || (log.WritingMayWait && !isUrgent && !_holdsFlushes))
         {
-            WriteInBackground(PartitionLog, written);
+            WriteInBackground(log, written);
             return;
         }
         LogStorageException? failure = null;
         try
         {
-            WriteStaged(PartitionLog);
+            WriteStaged(log);
         }
         catch (LogStorageException e)
         {
             failure = e;
         }
         Written(failure, written);
-        if (PartitionLog.Flushes.IsWriteBackDue) FlushIfDue();
+        if (log.Flushes.IsWriteBackDue) FlushIfDue();
     }
 
     /// <summary>Starts a flush, unless one runs. The replica's actor passes the result to <see cref="Flushed"/>.</summary>
