@@ -11,7 +11,7 @@ namespace ActorBroker.Retention;
 /// <summary>Tells the logs of queues on this broker which records the log cleaner may remove. Not thread-safe.</summary>
 internal sealed class QueueCompaction(BrokerId self)
 {
-    /// <summary>The logs whose <see cref="PartitionLog.Finished"/> is set.</summary>
+    /// <summary>The logs whose <see cref="CompactionProgress.Finished"/> is set.</summary>
     private List<PartitionLog> _pinned = [];
 
     public static FinishedRecords RecordsOf(QueueProgress progress, QueueSettings settings) => new(
