@@ -44,7 +44,7 @@ internal sealed record LogConfig
     /// <summary><c>cleanup.policy</c> contains <c>compact</c>: of the records with the same key, only the last one stays.</summary>
     public bool CleanupCompact { get; init; }
 
-    /// <summary>The log belongs to a queue, so compaction may remove its <see cref="PartitionLog.Finished"/> records.</summary>
+    /// <summary>The log belongs to a queue, so compaction may remove its finished records.</summary>
     public bool CompactsFinished { get; init; }
 
     /// <summary>True if offsets may lack their records, and the files of the replicas may differ.</summary>

@@ -14,7 +14,7 @@ namespace ActorBroker.Logs;
 
 /// <summary>
 /// Compacts the logs in one data directory one at a time, starting with the log that has the highest ratio of uncompacted bytes. Leaders
-/// and followers compact independently, but remove tombstones and markers only below <see cref="PartitionLog.Compaction.RemovableBelow"/>.
+/// and followers compact independently, but remove tombstones and markers only below <c>RemovableBelow</c>.
 /// </summary>
 /// <remarks>It reads and writes files on <c>log-dispatcher</c>, about a megabyte at a time, so that the disk's other work continues in
 /// between. The log's owner, the replica, only replaces the old segments by the new ones (<see cref="Replica.ReplaceSegments"/>).</remarks>
