@@ -68,7 +68,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     /// <summary>Gets the path of each file whose write-back is started, and may throw.</summary>
     public Action<string>? BeforeStartFlush { get; set; }
 
-    /// <summary>The free space; the write that exceeds it is torn and fails.</summary>
+    /// <summary>The free space; a write that grows its file by more is torn and fails.</summary>
     public long FreeBytes { get; set; } = long.MaxValue;
 
     /// <summary>Called before each change of the disk; <c>true</c>: the power fails now. The process does not notice, and runs on
@@ -368,12 +368,13 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
         {
             disk.BeforeChange(path);
             var fails = disk.FailWrite?.Invoke(path) == true;
-            var written = fails ? bytes.Length / 2 : (int)Math.Min(bytes.Length, disk.FreeBytes);
+            var overwritten = (int)Math.Clamp(file.LengthBytes - position, 0, bytes.Length);
+            var written = fails ? bytes.Length / 2 : overwritten + (int)Math.Min(bytes.Length - overwritten, disk.FreeBytes);
             if (written > 0)
             {
                 file.Write(bytes[..written], position);
                 lock (disk._gate) durable?.Write(bytes[..written], position);
-                if (disk.FreeBytes != long.MaxValue) disk.FreeBytes -= written;
+                if (disk.FreeBytes != long.MaxValue) disk.FreeBytes -= Math.Max(written - overwritten, 0);
             }
             if (fails) throw InputOutputError(path);
             if (written < bytes.Length) throw new IOException($"No space left on device : '{path}'", 28);

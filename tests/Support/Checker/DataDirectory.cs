@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Text;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Inspection;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -22,19 +22,16 @@ internal static class DataDirectory
     public static ReplicaLog Read(ILogFileSystem files, string directory, BrokerId broker, TopicPartition partition)
     {
         var folder = FolderOf(files, directory, partition);
-        var segments = files.List(folder)
+        var segments = (files.DirectoryExists(folder) ? files.List(folder) : [])
             .Where(file => SegmentName.TryParse(file.Name, out _, out var suffix) && suffix == SegmentName.Log)
             .Select(file => file.Name).Order(StringComparer.Ordinal).ToList();
         var records = ImmutableArray.CreateBuilder<LoggedRecord>();
         foreach (var segment in segments) Add(records, files, Path.Combine(folder, segment));
         var start = segments.Count > 0 && SegmentName.TryParse(segments[0], out var first, out _) ? first : Offset.Zero;
-        if (Checkpoint(files, directory, OffsetCheckpoint.LogStart, partition) is { } logStart && logStart > start)
-        {
-            start = logStart;
-            records.RemoveAll(record => record.Offset < logStart);
-        }
-        var highWatermark = Checkpoint(files, directory, OffsetCheckpoint.Replication, partition) ?? start;
-        return new(broker, partition, start, highWatermark, records.ToImmutable());
+        var checkpoint = CheckpointOf(files, directory, partition);
+        start = Offset.Max(start, checkpoint.LogStart);
+        records.RemoveAll(record => record.Offset < start);
+        return new(broker, partition, start, Offset.Max(start, checkpoint.HighWatermark), records.ToImmutable());
     }
 
     /// <summary>Returns the directory of a partition, or its usual path if there is none.</summary>
@@ -44,12 +41,10 @@ internal static class DataDirectory
         return files.DirectoryExists(prefixed) ? prefixed : Path.Combine(directory, partition.ToString());
     }
 
-    private static Offset? Checkpoint(ILogFileSystem files, string directory, string name, TopicPartition partition)
-    {
-        var offsets = new OffsetCheckpoint(files, Path.Combine(directory, name)).Read(out var isDamaged);
-        if (isDamaged) throw new InvalidDataException($"{name} in {directory} is damaged.");
-        return offsets.TryGetValue(partition, out var offset) ? offset : null;
-    }
+    private static LogCheckpoint CheckpointOf(ILogFileSystem files, string directory, TopicPartition partition) =>
+        Superblock.FileIn(files, directory).Read() is { } content
+            ? Superblock.Read(content).Partitions.GetValueOrDefault(partition)?.Checkpoint ?? default
+            : throw new InvalidDataException($"The superblock of {directory} is damaged.");
 
     private static void Add(ImmutableArray<LoggedRecord>.Builder records, ILogFileSystem files, string path)
     {

@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
@@ -16,21 +17,29 @@ internal sealed class TestDisk(TimeProvider? clock = null)
 
     public FaultyFileSystem Files { get; } = new(clock ?? TimeProvider.System);
 
-    public PartitionLog Open(
-        LogConfig? config = null, CheckpointedOffsets? checkpoint = null, Action<PartitionLog>? saveCheckpoints = null,
-        ILogger? logger = null, long nowMs = TestBatch.Time) =>
-        PartitionLog.Open(
-            new LogPlace(Files, Folder, Orders, Id), config ?? LogConfig.Default, checkpoint ?? CheckpointedOffsets.None, nowMs,
-            logger ?? NullLogger.Instance, saveCheckpoints);
+    public LogPlace Place => new(Files, Folder, Orders, Id);
 
-    public PartitionLog OpenClean(LogConfig? config = null, ILogger? logger = null) =>
-        Open(config, CheckpointedOffsets.None with { IsClean = true }, logger: logger);
+    public PartitionLog Open(LogConfig? config = null, LogCheckpoint checkpoint = default, ILogger? logger = null, long nowMs = TestBatch.Time)
+    {
+        var directory = Path.GetDirectoryName(Folder)!;
+        if (!Files.DirectoryExists(directory))
+        {
+            Files.CreateDirectory(directory);
+            Files.FlushDirectory(Path.GetDirectoryName(directory)!);
+        }
+        return PartitionLog.Open(Place, config ?? LogConfig.Default, checkpoint, nowMs, logger ?? NullLogger.Instance);
+    }
 
-    public string PathOf(long offset, string suffix = SegmentName.Log) =>
-        Path.Combine(Folder, SegmentName.Of(new(offset), suffix));
+    /// <summary>Returns the path of a file of the segment at an offset, whatever its serial number is.</summary>
+    public string PathOf(long offset, string suffix = SegmentName.Log)
+    {
+        var ids = Names().Select(name => SegmentName.TryParseId(name, out var id, out _) ? id : default);
+        var serial = suffix == SegmentName.Producers ? 0 : ids.LastOrDefault(id => id.BaseOffset.Value == offset).Serial;
+        return Path.Combine(Folder, SegmentName.Of(new SegmentId(new(offset), serial), suffix));
+    }
 
     public string[] Names(string suffix = SegmentName.Log) =>
-        [.. Files.List(Folder).Select(file => file.Name)
+        [.. (Files.DirectoryExists(Folder) ? Files.List(Folder) : []).Select(file => file.Name)
             .Where(name => name.EndsWith(suffix, StringComparison.Ordinal))
             .Order(StringComparer.Ordinal)];
 }
