@@ -1,0 +1,266 @@
+using System.Buffers.Binary;
+using System.Text;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Migration;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Integrity;
+using ActorBroker.Tests.Unit.Journal.Support;
+using static ActorBroker.Tests.Unit.Journal.Migration.ConvertedDirectory;
+
+namespace ActorBroker.Tests.Unit.Journal.Migration;
+
+public sealed class DirectoryUpgradeTests
+{
+    private readonly ConvertedDirectory _old = Old();
+
+    private FaultyFileSystem Files => _old.Files;
+
+    [Fact]
+    public void It_keeps_everything_writes_no_segment_and_leaves_no_old_file()
+    {
+        Files.Watch = call => Assert.False(call.Kind is FileCallKind.Write or FileCallKind.Truncate && IsSegment(call.Path), call.Path);
+        using (var directory = _old.Open()) Assert.Equal(9, directory.ClosedInEpoch);
+        Files.CutPower();
+        AssertIsConverted(_old);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void It_continues_after_a_power_cut_at_any_step(bool wasKilled)
+    {
+        for (var (step, left) = (0, -1); left < 0; step++)
+        {
+            var old = Old();
+            AddEmptyLog(old.Files);
+            if (wasKilled) old.Files.DeleteFile(Path.Combine(Data, ".kafka_cleanshutdown"));
+            old.Files.Sync();
+            left = step;
+            old.Files.PowerFails = () => left-- == 0;
+            old.Open().Dispose();
+            old.Files.CutPower(wasKilled ? new Random(step) : null);
+
+            // An earlier release may start only on a directory that has nothing of the new format.
+            Assert.True(MetaProperties.IsCurrent(old.Files, Data) || !old.Paths().Exists(IsNew));
+            AssertIsConverted(old);
+        }
+    }
+
+    [Fact]
+    public void It_continues_after_a_full_disk_without_reading_the_finished_logs_again()
+    {
+        Files.Fault = path => path.Contains(Superblock.FileName, StringComparison.Ordinal) ? new IOException("No space", 28) : null;
+        Assert.Equal(LogStorageFailure.DiskFull, Assert.Throws<LogStorageException>(_old.Open).Failure);
+        Files.Fault = null;
+        Files.WatchReads(path => Assert.False(IsSegment(path), path));
+        _old.Open().Dispose();
+        Files.Watch = null;
+        AssertIsConverted(_old);
+    }
+
+    [Fact]
+    public void An_empty_log_keeps_only_its_entry()
+    {
+        AddEmptyLog(Files);
+        using var directory = _old.Open();
+        Assert.Contains(new(new("empty", 0), Id, FolderOf(new("empty", 0))) { HasFolder = false }, directory.Found);
+        Assert.False(Files.DirectoryExists(FolderOf(new("empty", 0))));
+    }
+
+    /// <summary>The intact directory stands in for another replica.</summary>
+    [Fact]
+    public void No_flipped_bit_in_a_batch_header_is_sealed_as_good()
+    {
+        using var peer = new ConvertedDirectory().Open();
+        var intact = OpenLog(peer, Orders);
+        foreach (var (path, position, header) in BatchesOf(Orders).Where(batch => batch.Header.BaseOffset >= intact.LogStartOffset))
+            foreach (var at in (int[])[0, 6, 7, 11, 14, 15, RecordBatchHeader.MagicAt, 18, 26, RecordBatchHeader.SizeBytes])
+            {
+                var old = Old();
+                old.Files.FlipBit(path, (8 * (position + at)) + (at % 3));
+                AssertIsReported(old, intact, header.BaseOffset);
+            }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void The_index_reveals_an_offset_that_has_moved_within_a_gap_of_a_compacted_log(int distance)
+    {
+        var indexed = BinaryPrimitives.ReadInt32BigEndian(Files.ReadAll(PathOf(Table, 0, OldPartitionFiles.OffsetIndex)).AsSpan(4));
+        var (path, position, header) = BatchesOf(Table).First(batch => batch.Position == indexed);
+        Files.FlipBit(path, (8 * (position + 7)) + distance - 1);
+
+        using var peer = new ConvertedDirectory().Open();
+        AssertIsReported(_old, OpenLog(peer, Table), header.BaseOffset);
+    }
+
+    [Fact]
+    public void The_transaction_index_replaces_a_corrupt_marker_of_which_there_is_no_other_copy()
+    {
+        var (path, position, marker) = BatchesOf(Orders).First(batch => batch.Header.Attributes.IsControl);
+        Files.FlipBit(path, 8 * (position + RecordBatchHeader.SizeBytes));
+
+        using var directory = _old.Open();
+        var log = OpenLog(directory, Orders);
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+        Assert.True(log.TryReadCommitted(new(8), marker.NextOffset, int.MaxValue, minOneBatch: true, out var range, out var aborted));
+        using (range) Assert.Equal(AbortingProducer, Assert.Single(aborted).ProducerId);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void No_other_file_is_needed_for_the_records_and_aborted_transactions(bool isMissing)
+    {
+        using var peer = new ConvertedDirectory().Open();
+        var expected = Committed(OpenLog(peer, Orders));
+        foreach (var path in _old.Paths().Where(path => !IsSegment(path) && !path.EndsWith(".properties", StringComparison.Ordinal)))
+        {
+            var old = Old();
+            if (isMissing) old.Files.DeleteFile(path);
+            else if (old.Files.ReadAll(path).Length is > 0 and var length) old.Files.FlipBit(path, 4L * length);
+            using var directory = old.Open();
+            var log = OpenLog(directory, Orders);
+            log.AdvanceLogStart(new(7), TestBatch.Time); // Deleted records may return with a lost log start.
+            Assert.Equal((path, expected), (path, Committed(log)));
+        }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_missing_or_emptied_segment_is_reported(int index)
+    {
+        using var peer = new ConvertedDirectory().Open();
+        var intact = OpenLog(peer, Orders);
+        var segment = intact.Segments.All[index];
+        Files.DeleteFile(segment.Path);
+        AssertIsReported(_old, intact, segment.EndOffset + -1);
+
+        var emptied = Old();
+        emptied.Files.WriteAll(segment.Path, []);
+        AssertIsReported(emptied, intact, segment.EndOffset + -1);
+    }
+
+    [Fact]
+    public void A_missing_folder_is_reported()
+    {
+        Files.DeleteDirectory(FolderOf(Orders));
+        using var directory = _old.Open();
+        Assert.Equal([Orders], directory.Vanished);
+        Assert.Equal(20, OpenLog(directory, Orders).Damage.LostTail?.Flushed.Value);
+    }
+
+    [Fact]
+    public void A_read_error_during_the_conversion_costs_no_record()
+    {
+        Files.WatchReads(path =>
+        {
+            if (path == PathOf(Table, 0)) throw FaultyFileSystem.InputOutputError(path);
+        });
+        _old.Open().Dispose();
+        Files.Watch = null;
+        AssertIsConverted(_old);
+    }
+
+    /// <summary>The swap merges the first two segments.</summary>
+    [Theory]
+    [InlineData(".swap")]
+    [InlineData(".cleaned")]
+    [InlineData(".repaired")]
+    public void An_interrupted_swap_is_finished_or_undone(string suffix)
+    {
+        var segments = BatchesOf(Orders).Select(batch => batch.Path).Distinct().ToList();
+        for (var (step, left) = (0, -1); left < 0 && step < 40; step++)
+        {
+            var old = Old();
+            old.Files.WriteAll(segments[0] + suffix, [.. Files.ReadAll(segments[0]), .. Files.ReadAll(segments[1])]);
+            left = step;
+            old.Files.PowerFails = () => left-- == 0;
+            old.Open().Dispose();
+            old.Files.CutPower(new Random(step));
+            AssertIsConverted(old);
+            Assert.Equal(suffix != ".swap", old.Files.FileExists(segments[1]));
+            Assert.False(old.Files.FileExists(segments[0] + suffix));
+        }
+    }
+
+    [Fact]
+    public void A_complete_copy_from_another_directory_is_converted_and_used()
+    {
+        var copy = Path.Combine(Data, PartitionFolderName.OfFuture(Orders, "x"));
+        Files.RenameDirectory(FolderOf(Orders), copy);
+        OldPartitionFiles.WriteCompleteMark(Files, copy, Orders);
+        _old.Open().Dispose();
+        _old.Downgrade();
+        using (var directory = _old.Open()) directory.ResolveCopies(_ => false);
+        Assert.Equal(_old.Content, _old.Describe());
+    }
+
+    [Fact]
+    public void A_deleted_partition_leaves_neither_files_nor_offsets()
+    {
+        var deleted = Path.Combine(Data, PartitionFolderName.OfDeleted(Orders, "x"));
+        Files.RenameDirectory(FolderOf(Orders), deleted);
+        using var directory = _old.Open();
+        Assert.False(Files.DirectoryExists(deleted));
+        Assert.Equal([Table], directory.Superblock.Current.Partitions.Keys);
+    }
+
+    private static bool IsSegment(string path) => path.EndsWith(SegmentName.Log, StringComparison.Ordinal);
+
+    private static bool IsNew(string path) => PartitionUpgrade.IsDerived(Path.GetFileName(path));
+
+    private static void AddEmptyLog(FaultyFileSystem files)
+    {
+        var empty = new TopicPartition("empty", 0);
+        files.CreateDirectory(FolderOf(empty));
+        foreach (var suffix in (string[])[".log", ".index", ".timeindex"]) files.WriteAll(PathOf(empty, 0, suffix), []);
+        files.WriteAll(Path.Combine(FolderOf(empty), "partition.metadata"), Encoding.UTF8.GetBytes($"version: 0\ntopic_id: {Id}\n"));
+    }
+
+    private static void AssertIsConverted(ConvertedDirectory directory)
+    {
+        Assert.Equal(directory.Content, directory.Describe());
+        Assert.Equal(
+            [MetaProperties.FileName, "superblock.1", "superblock.2"],
+            directory.Paths().Where(path => !IsSegment(path) && !IsNew(path)).Select(Path.GetFileName));
+    }
+
+    /// <summary>Asserts that the offset is known to be corrupt or lost, also after a restart, and that all else is unchanged.</summary>
+    private static void AssertIsReported(ConvertedDirectory old, PartitionLog intact, Offset offset)
+    {
+        using (var first = old.Open()) OpenLog(first, intact.Partition);
+        using var directory = old.Open();
+        var log = OpenLog(directory, intact.Partition);
+        Assert.True(
+            log.Damage.Contains(offset) || (log.Damage.LostTail is { } lost && lost.From <= offset && offset < lost.Flushed),
+            $"Offset {offset} is not reported.");
+        log.RepairFrom(intact);
+        var batches = log.ReadAll();
+        Assert.Equal(intact.ReadAll().Where(batch => TestBatch.Header(batch).BaseOffset < log.LogEndOffset), batches);
+        if (log.Damage.LostTail is null) Assert.Equal(Committed(intact), Committed(log));
+    }
+
+    private List<(string Path, int Position, RecordBatchHeader Header)> BatchesOf(TopicPartition partition)
+    {
+        List<(string, int, RecordBatchHeader)> batches = [];
+        foreach (var path in _old.Paths(FolderOf(partition)).Where(IsSegment))
+        {
+            var position = 0;
+            foreach (var (header, bytes) in TestBatch.Split(Files.ReadAll(path)))
+            {
+                batches.Add((path, position, header));
+                position += bytes.Length;
+            }
+        }
+        return batches;
+    }
+}
