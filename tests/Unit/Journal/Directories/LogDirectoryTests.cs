@@ -103,7 +103,7 @@ public sealed class LogDirectoryTests
             _files.CutPower();
         }
         using var again = Open();
-        Assert.Equal(2, again.OpenLog(Orders, Id, config, TestBatch.Time).RemovedBelow.Value);
+        Assert.Equal(2, again.OpenLog(Orders, Id, config, TestBatch.Time).Compaction.RemovedBelow.Value);
     }
 
     [Fact]
@@ -163,7 +163,7 @@ public sealed class LogDirectoryTests
             _files.CutPower();
         }
         using var reopened = Open();
-        Assert.Equal(1, reopened.OpenLog(Orders, Id, config, TestBatch.Time).CleanedUpTo.Value);
+        Assert.Equal(1, reopened.OpenLog(Orders, Id, config, TestBatch.Time).Compaction.CleanedUpTo.Value);
     }
 
     [Fact]
