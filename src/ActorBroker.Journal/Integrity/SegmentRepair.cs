@@ -169,8 +169,10 @@ internal sealed class SegmentRepair : IDisposable
             Needed = null;
             return true;
         }
-        if (header.BaseOffset >= needed.From || StartsLogWith(header, needed)) Add(batch.Bytes);
-        else if (header.RecordCount == 0) AddEmpty(needed with { To = header.NextOffset });
+        var covered = needed with { To = header.NextOffset };
+        var hidesAborts = header.RecordCount == 0 && AbortsIn(covered).Count > 0;
+        if (!hidesAborts && (header.BaseOffset >= needed.From || StartsLogWith(header, needed))) Add(batch.Bytes);
+        else if (header.RecordCount == 0) AddEmpty(covered);
         else return false;
         if (_log.Epochs.At(header.LastOffset) != header.LeaderEpoch) _epochs.Add(new(header.LeaderEpoch, header.BaseOffset));
         // This log may have copied a transaction after compaction had removed its first records, which it now has.

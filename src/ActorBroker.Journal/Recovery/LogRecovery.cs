@@ -202,6 +202,12 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
     /// <summary>Inserts segments without files for offsets of which nothing is left.</summary>
     private void InsertMissing(int index, OffsetRange missing)
     {
+        // The first one replaces a segment that has lost all its batches, because two segments can't have the same base offset.
+        if (!missing.IsEmpty && index > 0 && _segments[index - 1] is var emptied && emptied.BaseOffset == missing.From)
+        {
+            emptied.Dispose();
+            _segments.RemoveAt(--index);
+        }
         for (var from = missing.From; from < missing.To; from = _segments[index++].EndOffset)
         {
             var segment = LogSegment.Empty(place, new(from, ++_serial), nowMs);
