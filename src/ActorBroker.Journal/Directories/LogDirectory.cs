@@ -42,7 +42,7 @@ internal sealed class LogDirectory : IDisposable
         var identity = DirectoryOwnership.Claim(files, path, owner);
         new DirectoryUpgrade(files, path, logger).Run(identity);
         var isNew = !files.FileExists(MetaProperties.PathIn(path));
-        Superblock = new(files, path, new(identity) { Generation = identity.DirectoryId == owner.NewDirectoryId ? 0 : null }, logger);
+        Superblock = new(files, path, new(identity) { Generation = isNew ? 0 : null }, logger);
         if (!Superblock.WasFound && !isNew) Log.SuperblockLost(logger, path);
         var closedInEpoch = Superblock.Current.ClosedInEpoch;
         Superblock.Edit(state => state with { Identity = identity, ClosedInEpoch = null });

@@ -318,7 +318,7 @@ public sealed class DataDirectoriesTests
         var directories = Open(disk, ["a"]);
         Assert.Equal(1, directories.ClosedInEpoch);
 
-        disk.FreeBytes = 0;
+        disk.Fault = _ => Full;
         directories.Identify(WithReplacedDisk(), Broker);
         Assert.Equal(-1, directories.ClosedInEpoch);
     }

@@ -41,17 +41,22 @@ public sealed class FullDirectoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_directory_is_opened_on_a_full_disk(bool wasClosedCleanly)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_directory_is_opened_on_a_full_disk(bool wasClosedCleanly, bool copiesOnWrite)
     {
         var log = OpenWithCheckpoints();
         _directory.Close(wasClosedCleanly);
         _files.FreeBytes = 0;
+        _files.Watch = call =>
+        {
+            if (copiesOnWrite && call.Kind == FileCallKind.Write) throw new IOException("No space", 28);
+        };
 
         using var again = LogDirectory.Open(_files, Data, Owner, NullLogger.Instance);
         Assert.Equal(log.LogEndOffset, again.OpenLog(Orders, new(42), LogConfig.Default, TestBatch.Time).LogEndOffset);
-        _files.FreeBytes = long.MaxValue;
+        _files.Watch = null;
         again.WriteCheckpoints();
         Assert.Null(Superblock.Read(Superblock.FileIn(_files, Data).Read()).ClosedInEpoch);
     }

@@ -276,11 +276,12 @@ public sealed class LogDirectoryTests
         log.AppendMany(3);
         log.Close(clean: false);
         directory.WriteCheckpoints();
-        _files.FreeBytes = 0;
+        // On a copy-on-write file system, even overwriting needs free space.
+        _files.Fault = path => path.Contains(Superblock.FileName, StringComparison.Ordinal) ? new IOException("No space", 28) : null;
         directory.Delete(Orders, Id);
         Assert.Throws<LogStorageException>(directory.RemoveDeleted); // The superblock still names the partition.
         Assert.DoesNotContain(_files.List($"/data/orders-0.{Id}-delete"), file => file.Name.EndsWith(".log", StringComparison.Ordinal));
-        _files.FreeBytes = long.MaxValue;
+        _files.Fault = null;
         directory.RemoveDeleted();
         Assert.False(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
     }

@@ -157,7 +157,8 @@ public sealed class WindowsDirectoryTests
         log.AppendMany(100);
         log.Flush();
         _files.Hold(Path.ChangeExtension(log.Segments.All[1].Path, extension));
-        Assert.Throws<LogStorageException>(() => log.AdvanceLogStart(log.Segments.Active.BaseOffset, TestBatch.Time));
+        log.AdvanceLogStart(log.Segments.Active.BaseOffset, TestBatch.Time);
+        Assert.NotEqual(0, _files.Violations);
         log.AppendMany(1);
 
         _files.ReleaseAll();

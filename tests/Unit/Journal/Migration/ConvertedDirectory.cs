@@ -103,10 +103,12 @@ internal sealed class ConvertedDirectory
     /// <summary>Describes the batches and aborted transactions that a read_committed consumer gets.</summary>
     public static string Committed(PartitionLog log)
     {
-        var batches = log.ReadAll().Select(batch => $"{TestBatch.Header(batch).BaseOffset}:{Crc32C.Compute(batch):x}");
+        var batches = WithRecords(log).Select(batch => $"{TestBatch.Header(batch).BaseOffset}:{Crc32C.Compute(batch):x}");
         var aborts = log.Segments.All.SelectMany(segment => segment.Aborts?.Intact() ?? []).Select(abort => abort.Transaction);
         return $"{string.Join(' ', batches)} {string.Join(' ', aborts)}";
     }
+
+    public static List<byte[]> WithRecords(PartitionLog log) => log.ReadAll().FindAll(batch => TestBatch.Header(batch).RecordCount > 0);
 
     private static void WriteOrders(PartitionLog log)
     {

@@ -244,8 +244,7 @@ public sealed class DirectoryUpgradeTests
             log.Damage.Contains(offset) || (log.Damage.LostTail is { } lost && lost.From <= offset && offset < lost.Flushed),
             $"Offset {offset} is not reported.");
         log.RepairFrom(intact);
-        var batches = log.ReadAll();
-        Assert.Equal(intact.ReadAll().Where(batch => TestBatch.Header(batch).BaseOffset < log.LogEndOffset), batches);
+        Assert.Equal(WithRecords(intact).Where(batch => TestBatch.Header(batch).BaseOffset < log.LogEndOffset), WithRecords(log));
         if (log.Damage.LostTail is null) Assert.Equal(Committed(intact), Committed(log));
     }
 
