@@ -103,7 +103,7 @@ public sealed class LogDirectoryTests
             _files.CutPower();
         }
         using var again = Open();
-        Assert.Equal(2, again.OpenLog(Orders, Id, config, TestBatch.Time).RemovedBelow.Value);
+        Assert.Equal(2, again.OpenLog(Orders, Id, config, TestBatch.Time).Compaction.RemovedBelow.Value);
     }
 
     [Fact]
@@ -163,7 +163,7 @@ public sealed class LogDirectoryTests
             _files.CutPower();
         }
         using var reopened = Open();
-        Assert.Equal(1, reopened.OpenLog(Orders, Id, config, TestBatch.Time).CleanedUpTo.Value);
+        Assert.Equal(1, reopened.OpenLog(Orders, Id, config, TestBatch.Time).Compaction.CleanedUpTo.Value);
     }
 
     [Fact]
@@ -276,11 +276,12 @@ public sealed class LogDirectoryTests
         log.AppendMany(3);
         log.Close(clean: false);
         directory.WriteCheckpoints();
-        _files.FreeBytes = 0;
+        // On a copy-on-write file system, even overwriting needs free space.
+        _files.Fault = path => path.Contains(Superblock.FileName, StringComparison.Ordinal) ? new IOException("No space", 28) : null;
         directory.Delete(Orders, Id);
         Assert.Throws<LogStorageException>(directory.RemoveDeleted); // The superblock still names the partition.
         Assert.DoesNotContain(_files.List($"/data/orders-0.{Id}-delete"), file => file.Name.EndsWith(".log", StringComparison.Ordinal));
-        _files.FreeBytes = long.MaxValue;
+        _files.Fault = null;
         directory.RemoveDeleted();
         Assert.False(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
     }
