@@ -29,6 +29,7 @@ public sealed class DamagedJournalTests() : TestKit(
     private static readonly UInt128 NewDisk = 2;
     private static readonly VoterSet Voters = VoterSet.Founding([KeyValuePair.Create(Id, OldDisk), new(Leader.Broker, 7)]);
     private static readonly LogTail Tail = new(LeaderEpoch, new(Entries));
+    private static readonly LogTail RepairedTail = new(NextEpoch, new(Entries + 1));
     private static readonly QuorumSnapshot Snapshot = new(new(2), LeaderEpoch, Voters, new byte[3]);
 
     private static readonly ImmutableArray<QuorumEntry> AllEntries =
@@ -61,22 +62,70 @@ public sealed class DamagedJournalTests() : TestKit(
             var files = Journal(hasSnapshot, hasCrashed);
             damage(files);
             var vote = Vote(files, fault);
-            Assert.True(vote.Voter.Disk == OldDisk && (vote.Damage?.LostTail ?? vote.Tail) == Tail, $"{fault}: {vote}");
+            Assert.True(vote.Voter.Disk == OldDisk && (vote.Damage?.LostTail?.Tail ?? vote.Tail) == Tail, $"{fault}: {vote}");
             if (vote.Damage is null) return;
             Repair(files, hasSnapshot);
             vote = Vote(files, fault);
-            Assert.True(vote.Voter.Disk == OldDisk && vote.Tail == Tail && vote.Damage is null, $"{fault}, and was repaired: {vote}");
+            Assert.True(vote.Voter.Disk == OldDisk && vote.Tail == RepairedTail && vote.Damage is null, $"{fault}, then repaired: {vote}");
         }
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_voter_whose_whole_log_is_missing_counts_as_a_new_disk(bool hasSnapshot)
+    public void A_voter_whose_whole_log_is_missing_knows_its_end_after_a_clean_stop_and_otherwise_counts_as_a_new_disk(bool hasSnapshot)
     {
-        var files = Journal(hasSnapshot, hasCrashed: false);
-        DeleteLog(files);
-        Assert.Equal(NewDisk, Vote(files, "the log is missing").Voter.Disk);
+        var stopped = Journal(hasSnapshot, hasCrashed: false);
+        DeleteLog(stopped);
+        Assert.Equal(new(Tail, IsExact: true), Vote(stopped, "the log is missing").Damage?.LostTail);
+
+        var crashed = Journal(hasSnapshot, hasCrashed: true);
+        DeleteLog(crashed);
+        Assert.Equal(NewDisk, Vote(crashed, "the log is missing").Voter.Disk);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_voter_remembers_its_lost_entries_after_a_power_cut_at_any_point(bool hasCrashed)
+    {
+        for (var cutAt = 1; ; cutAt++)
+        {
+            var files = new FaultyFileSystem(TimeProvider.System);
+            var store = WriteJournal(files, hasSnapshot: false);
+            if (hasCrashed) store.Abandon();
+            else store.Dispose();
+            using (var segment = files.Open(SegmentIn(files), LogFileMode.OpenExisting)) segment.SetLength(segment.LengthBytes - 100);
+            files.Sync();
+            var changes = 0;
+            files.PowerFails = () => ++changes == cutAt;
+            Vote(files, "its last entries are missing");
+            if (changes < cutAt) return;
+
+            files.CutPower(new Random(cutAt));
+            var vote = Vote(files, $"the power is cut before change {cutAt}");
+            Assert.True(vote.Damage?.LostTail?.Tail == Tail, $"Change {cutAt}: {vote}");
+        }
+    }
+
+    [Fact]
+    public void A_repair_keeps_the_intact_entries_after_a_power_cut_at_any_point()
+    {
+        for (var cutAt = 1; ; cutAt++)
+        {
+            var files = new FaultyFileSystem(TimeProvider.System);
+            WriteJournal(files, hasSnapshot: false).Dispose();
+            files.FlipBit(SegmentIn(files), bit: 8 * 70);
+            files.Sync();
+            var changes = 0;
+            files.PowerFails = () => ++changes == cutAt;
+            Repair(files, hasSnapshot: false);
+            if (changes < cutAt) return;
+
+            files.CutPower(new Random(cutAt));
+            var vote = Vote(files, $"the power is cut before change {cutAt}");
+            Assert.True(!Tail.IsNewerThan(vote.Tail) && vote.Damage is null or { From.Value: 0, To.Value: 1 }, $"Change {cutAt}: {vote}");
+        }
     }
 
     [Fact]
@@ -86,7 +135,8 @@ public sealed class DamagedJournalTests() : TestKit(
         VoterFile.Snapshot(files, Folder).Delete();
         Assert.Equal(Snapshot.End, Vote(files, "the snapshot is missing").Damage?.SnapshotEnd);
         Repair(files, hasSnapshot: true);
-        Assert.True(Vote(files, "the snapshot was repaired") is { Damage: null } vote && vote.Voter.Disk == OldDisk && vote.Tail == Tail);
+        var vote = Vote(files, "the snapshot was repaired");
+        Assert.Equal((OldDisk, RepairedTail, null), (vote.Voter.Disk, vote.Tail, vote.Damage));
     }
 
     [Fact]
@@ -102,7 +152,7 @@ public sealed class DamagedJournalTests() : TestKit(
     public void An_only_voter_fails_its_start_and_names_the_corrupt_entries()
     {
         var files = new FaultyFileSystem(Journal(hasSnapshot: false, hasCrashed: false));
-        var segment = FilesIn(files, Folder).Single(file => file.EndsWith(".log", StringComparison.Ordinal));
+        var segment = SegmentIn(files);
         files.FlipBit(segment, bit: 8 * 70);
         List<Exception> failures = [];
         var parts = new VoterParts(Id, files, Folder, () => NewDisk, QuorumLimits.Default, TimeProvider.System, new LogLines());
@@ -283,6 +333,8 @@ public sealed class DamagedJournalTests() : TestKit(
 
     private static void DeleteLog(ILogFileSystem files) => files.DeleteDirectory($"{Folder}/entries-0");
 
+    private static string SegmentIn(ILogFileSystem files) => FilesIn(files, Folder).Single(file => Path.GetExtension(file) == ".log");
+
     private static IEnumerable<string> FilesIn(ILogFileSystem files, string folder) => files.List(folder)
         .SelectMany(entry => entry.IsDirectory ? FilesIn(files, $"{folder}/{entry.Name}") : [$"{folder}/{entry.Name}"]);
 
@@ -303,8 +355,8 @@ public sealed class DamagedJournalTests() : TestKit(
             voter.Tell(new QuorumRequest.Install(Leader, NextEpoch, 2, SnapshotPart.Of(Snapshot, 0, int.MaxValue)), TestActor);
             ExpectMsg<QuorumResponse.Appended>();
         }
-        voter.Tell(
-            new QuorumRequest.Append(Leader, NextEpoch, 3, Voters.Journal, Offset.Zero, Epoch.None, AllEntries, Offset.Zero), TestActor);
+        ImmutableArray<QuorumEntry> entries = [.. AllEntries, new(NextEpoch, default, Voters)];
+        voter.Tell(new QuorumRequest.Append(Leader, NextEpoch, 3, Voters.Journal, new(0), Epoch.None, entries, new(0)), TestActor);
         Assert.Null(ExpectMsg<QuorumResponse.Appended>().Damage);
         Stop(voter);
     }

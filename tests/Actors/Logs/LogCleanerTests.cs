@@ -1,6 +1,7 @@
 using ActorBroker.Configuration;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Logs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -170,7 +171,8 @@ public sealed class LogCleanerTests : ReplicaTest
         var queue = Kept with { SegmentBytes = 10_000, DeletesConsumed = true, CompactsFinished = true };
         using var first = OpenAgain(new TopicPartition("a", 0), queue);
         using var second = OpenAgain(new TopicPartition("z", 0), queue);
-        first.Finished = second.Finished = new(Offset.Zero, [new(new(new(1), new(2 * SegmentRecords)), Level: 0)], Epoch.Zero, LevelOf);
+        first.Compaction.Finished = second.Compaction.Finished =
+            new(Offset.Zero, [new(new(new(1), new(2 * SegmentRecords)), Level: 0)], Epoch.Zero, LevelOf);
         var region = new RefusingRegion();
         StartCleaner(Parts with { Logs = () => [first, second], Region = region });
         await UntilAsync(() => region.LastRefused == second);
@@ -182,7 +184,7 @@ public sealed class LogCleanerTests : ReplicaTest
     private PartitionLog OpenAgain(TopicPartition partition, LogConfig config)
     {
         var place = new LogPlace(Logs.Disk, "/data/" + partition, partition, new TopicId(8));
-        using (var log = PartitionLog.Open(place, config, CheckpointedOffsets.None, 0, NullLogger.Instance))
+        using (var log = PartitionLog.Open(place, config, default, 0, NullLogger.Instance))
         {
             for (var i = 0; i < 2 * SegmentRecords; i++)
             {
@@ -191,7 +193,7 @@ public sealed class LogCleanerTests : ReplicaTest
             }
             log.Close(clean: true);
         }
-        var checkpoint = CheckpointedOffsets.None with { IsClean = true, HighWatermark = new(2 * SegmentRecords) };
+        var checkpoint = default(LogCheckpoint) with { Flushed = new(2 * SegmentRecords), HighWatermark = new(2 * SegmentRecords) };
         return PartitionLog.Open(place, config, checkpoint, 0, NullLogger.Instance);
     }
 

@@ -1,4 +1,5 @@
 using ActorBroker.Hosting.Options;
+using ActorBroker.Journal;
 using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Positions;

@@ -430,7 +430,7 @@ public sealed class ReplicaActorTests : ReplicaTest
         await begins.Task.WaitAsync(MaxWait);
         await Append(replica, TestAppend.Of(1));
         mayEnd.Set();
-        await UntilAsync(() => Logs.Opened.Single().UnflushedRecords == 0);
+        await UntilAsync(() => Logs.Opened.Single().Flushes.UnflushedRecords == 0);
     }
 
     [Fact]

@@ -13,6 +13,8 @@ namespace ActorBroker.Tests.Actors.Replicas;
 /// <summary>A replica that follows, and changes its role. The test acts as its fetcher.</summary>
 public sealed class ReplicaFollowerTests : ReplicaTest
 {
+    private const int LastByteOfEpoch = 15;
+
     private readonly Channel<object> _messages = Channel.CreateUnbounded<object>();
     private readonly Channel<object> _reports = Channel.CreateUnbounded<object>();
     private IActorRef? _fetcher;
@@ -75,36 +77,36 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.True((await Fetch(5, 0, Batch(0, 5, records: 3))).Succeeded);
     }
 
-    /// <summary>Found by simulation seed 354624783: a flipped bit raised the epoch of the last batch, and a power cut lost the epoch
-    /// file. The follower then refused the leader's next batch forever.</summary>
+    /// <summary>A follower that took the flipped epoch for true would refuse the leader's next batch forever.</summary>
     [Theory]
-    [InlineData(false, 2)]
-    [InlineData(true, 4)]
-    public async Task A_follower_outside_the_ISR_drops_a_last_batch_whose_epoch_is_too_high(bool isInSync, long expectedEnd)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_follower_whose_last_batch_has_a_flipped_epoch_catches_up(bool isEligible)
     {
-        await FollowAsync(new(8));
-        await Fetch(8, 0, [.. Batch(0, 2, records: 2), .. Batch(2, 3, records: 2)], highWatermark: 2);
-        await FollowAsync(new(9), isInSync);
+        var first = Batch(0, 2, records: 2);
+        WriteLog([.. first, .. Batch(2, 2, records: 2)], flippedBit: 8 * (first.Length + LastByteOfEpoch));
+        var assign = Assignment(epoch: new(9), replicas: [One, Two], leader: Two);
+        assign = assign with { Image = assign.Image with { Isr = [Two], Elr = isEligible ? [One] : [] } };
+        await AssignAsync(assign);
 
-        var processed = await Fetch(9, 4, Batch(4, 2, records: 2), highWatermark: 6);
-        Assert.Equal(expectedEnd, processed.LogEnd.Value);
-        if (isInSync) return;
+        // The controller takes a replica with this fault out of the ELR.
         var report = await Received<FaultReport>(_reports);
         Assert.Equal(new(One, ReplicaFaultKind.Truncated, new(2), new(4)), Assert.Single(report.Faults));
-        processed = await Fetch(9, 2, [.. Batch(2, 2, records: 2), .. Batch(4, 2, records: 2)], highWatermark: 6);
+        var health = PartitionHealth.Healthy with { Faults = report.Faults };
+        await AssignAsync(assign with { Image = assign.Image with { Elr = [], Health = health, PartitionEpoch = 99 } });
+        var position = (await Received<ReplicaFetchers.Follow>()).Position;
+        Assert.Equal((new Offset(2), new Epoch(2)), (position.FetchOffset, position.LastFetchedEpoch));
+        var processed = await Fetch(9, 2, [.. Batch(2, 2, records: 2), .. Batch(4, 2, records: 2)], highWatermark: 6);
         Assert.Equal((true, new Offset(6), new Epoch(2)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch));
     }
 
-    /// <summary>Here it is the leader's batch whose epoch is corrupt.</summary>
     [Fact]
-    public async Task A_batch_whose_epoch_is_too_low_makes_a_follower_drop_at_most_one_batch()
+    public async Task A_follower_refuses_a_batch_whose_epoch_is_too_low_and_keeps_its_own()
     {
         await FollowAsync(new(8));
         await Fetch(8, 0, [.. Batch(0, 3, records: 2), .. Batch(2, 3, records: 2)], highWatermark: 4);
         await FollowAsync(new(9), isInSync: false);
 
-        await Fetch(9, 4, Batch(4, 2, records: 2), highWatermark: 6);
-        Assert.True((await Fetch(9, 2, Batch(2, 3, records: 2), highWatermark: 6)).Succeeded);
         var processed = await Fetch(9, 4, Batch(4, 2, records: 2), highWatermark: 6);
         Assert.Equal((false, new Offset(4)), (processed.Succeeded, processed.LogEnd));
     }
@@ -157,46 +159,25 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.Equal((truncates, truncates ? leaderEnd : 6), (processed.Succeeded, processed.LogEnd.Value));
     }
 
-    /// <summary>The leader has rebuilt its epochs from its intact batches, so it does not know epoch 2.</summary>
+    /// <summary>The leader's only batch of epoch 2 is corrupt. A follower with that batch must keep it for the repair, and a stale follower
+    /// must not keep other records at these offsets, from which the leader could repair itself.</summary>
     [Theory]
-    [InlineData(2, false, 4)]
-    [InlineData(2, true, 2)]
-    [InlineData(0, false, 2)]
-    public async Task A_follower_keeps_the_records_that_its_leader_needs_for_a_repair(long corruptFrom, bool isAccepted, long expectedEnd)
+    [InlineData(2, null)]
+    [InlineData(1, 2L)]
+    public async Task A_leader_compares_epochs_exactly_within_its_corrupt_offsets(int followerEpoch, long? divergesAt)
     {
-        await FollowAsync(new(9));
-        await Fetch(9, 0, Batch(0, 1, records: 2));
-        await Fetch(9, 2, Batch(2, 2, records: 2), highWatermark: 2);
-        var assign = Assignment(epoch: new(9), replicas: [One, Two], leader: Two);
-        var fault = new ReplicaFault(Two, ReplicaFaultKind.Corrupt, new(corruptFrom), new(corruptFrom + 2), isAccepted);
-        var health = PartitionHealth.Healthy with { Faults = [fault] };
-        await AssignAsync(assign with { Image = assign.Image with { Health = health } });
-
-        var processed = await Fetch(9, 4, [], outcome: FetchOutcome.Truncate, diverging: new(new(1), new(4)));
-        Assert.Equal(expectedEnd, processed.LogEnd.Value);
-    }
-
-    /// <summary>If recovery has read the epochs from the batches, epoch 2 may have begun anywhere in the corrupt offsets before 4. A stale
-    /// follower that passed the comparison would keep divergent records as committed, and the leader would repair itself from them.
-    /// Found by simulation seed 910120205.</summary>
-    [Theory]
-    [InlineData(2, 4, 1, ErrorCode.KafkaStorageError)]
-    [InlineData(2, 4, 2, ErrorCode.None)] // The follower has that epoch too.
-    [InlineData(0, 4, 1, ErrorCode.None)] // An intact batch shows where epoch 1 ends.
-    [InlineData(4, 6, 2, ErrorCode.None)] // This leader has begun the next epoch itself.
-    public async Task A_leader_does_not_confirm_a_log_whose_last_epoch_may_have_ended_in_corrupt_offsets(
-        long corruptFrom, long followerEnd, int followerEpoch, ErrorCode expected)
-    {
-        await FollowAsync(new(3));
-        await Fetch(3, 0, [.. Batch(0, 1, records: 2), .. Batch(2, 1, records: 2), .. Batch(4, 2, records: 2)], highWatermark: 6);
+        var first = Batch(0, 1, records: 2);
+        WriteLog([.. first, .. Batch(2, 2, records: 2), .. Batch(4, 3, records: 2)], flippedBit: 8 * (first.Length + LastByteOfEpoch));
         var replica = await AssignAsync(Assignment(epoch: new(4), replicas: [One, Two]));
-        await Append(replica, TestAppend.Of(1, acks: 1));
-        Logs.Opened.First().MarkCorrupt(new(new(corruptFrom), new(corruptFrom + 2)), "segment", static () => true);
+        Logs.Opened.Last().MarkCorrupt(new(new(2), new(4)), "segment", static () => true);
 
-        var read = TestRead.At(followerEnd);
+        var read = TestRead.At(4);
         read.Follower = Two;
         read.LastFetchedEpoch = new(followerEpoch);
-        Assert.Equal(expected, (await Read(replica, read)).Error);
+        await Read(replica, read);
+
+        Assert.Equal((ErrorCode.None, divergesAt), (read.Error, read.Diverging?.EndOffset.Value));
+        read.Release();
     }
 
     /// <summary>The leader's epoch 9 began at offset 2 with an abort marker. Its log now starts at 4, and so do its epochs.</summary>
@@ -277,6 +258,17 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Logs.Disk.CutPower();
         using var recovered = Logs.Open(Orders0, Orders, Kept);
         Assert.Equal(new Offset(3), recovered.LogEndOffset);
+    }
+
+    /// <summary>Writes the replica's log before it is opened, and corrupts it.</summary>
+    private void WriteLog(byte[] batches, int flippedBit)
+    {
+        Logs.Disk.CreateDirectory("/data");
+        var log = Logs.Open(Orders0, Orders, Kept);
+        Assert.True(log.TryStageFromLeader(batches, nowMs: 0));
+        log.WriteStaged(nowMs: 0);
+        log.Close(clean: true);
+        Logs.Disk.FlipBit(log.Segments.Active.Path, flippedBit);
     }
 
     private async Task FollowAsync(Epoch epoch, LogConfig? log = null)

@@ -84,7 +84,7 @@ public sealed class OldVoterFilesTests
         disk.CreateDirectory($"{Folder}/entries-0");
         foreach (var name in shorter.List($"{Folder}/entries-0").Select(file => file.Name))
             disk.WriteAll($"{Folder}/entries-0/{name}", shorter.ReadAll($"{Folder}/entries-0/{name}"));
-        Assert.Equal(Tail, Start(disk).Damage?.LostTail);
+        Assert.Equal(Tail, Start(disk).Damage?.LostTail?.Tail);
     }
 
     [Fact]

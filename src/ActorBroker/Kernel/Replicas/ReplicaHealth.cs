@@ -83,7 +83,7 @@ internal sealed class ReplicaHealth
 
     public void Acknowledge() => _incomplete = [];
 
-    /// <summary>Reports committed offsets that a truncation has dropped only because they were corrupt.</summary>
+    /// <summary>Reports committed offsets that a truncation has dropped only because their batch reached past its end.</summary>
     public void ReportDropped(OffsetRange committed) =>
         Report(ReplicaFaultKind.Truncated, [new(Self, ReplicaFaultKind.Truncated, committed.From, committed.To)]);
 

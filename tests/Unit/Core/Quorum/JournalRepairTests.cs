@@ -163,6 +163,30 @@ public sealed class JournalRepairTests
         AssertHeals([.. All, "g"]);
     }
 
+    /// <summary>Its record of the flushed end lacks "g", which voter 2 never had.</summary>
+    [Fact]
+    public void A_voter_that_has_lost_entries_in_a_crash_votes_only_together_with_all_others_until_it_has_caught_up()
+    {
+        _cluster.Reach(_first, 0, 1);
+        _cluster.Append(_first, "g");
+        Nodes[1].LoseTail(2, lag: 1);
+        Assert.False(_cluster.Win(_cluster.Candidate(1, 2)));
+        Nodes[2].LoseTail(1, lag: 0);
+        AssertHeals([.. All, "g"]);
+        Assert.True(_cluster.Win(_cluster.Candidate(1, 2)));
+    }
+
+    [Fact]
+    public void A_running_leader_restores_the_entries_that_a_voter_has_lost_in_a_crash()
+    {
+        var disk = Nodes[1].Voter.Meta.Disk;
+        Nodes[1].LoseTail(3, lag: 1);
+        _cluster.Reach(_first, 0, 1);
+        _cluster.Tick(_first);
+        Assert.Equal((disk, null), (Nodes[1].Voter.Meta.Disk, Nodes[1].Voter.Damage));
+        Assert.True(_cluster.Append(_first, "g"));
+    }
+
     [Fact]
     public void Voters_that_have_all_lost_all_entries_do_not_start_a_new_journal()
     {

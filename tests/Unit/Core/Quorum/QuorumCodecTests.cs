@@ -23,7 +23,7 @@ public class QuorumCodecTests
 
     private static readonly SnapshotPart Part = new(new Offset(40), new Epoch(3), Voters, 9, 7, new byte[] { 4, 5 });
 
-    private static readonly VoterDamage Damage = new(new Offset(40), new Offset(42), new Offset(44), new LogTail(Current, new Offset(60)));
+    private static readonly VoterDamage Damage = new(new(40), new(42), new(44), new(new LogTail(Current, new(60)), IsExact: true));
 
     public static IEnumerable<object[]> Requests => (TheoryData<QuorumRequest>)
     [

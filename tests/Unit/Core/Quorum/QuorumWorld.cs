@@ -167,6 +167,7 @@ internal sealed class QuorumWorld
             case 1: node.LoseTail(1 + (argument / 8 % 3)); break;
             case 2 when _disksFail && MayLose(node) && node.Voter.Damage is null && end > 0: node.LoseState(); break;
             case 3 when _disksFail && MayLose(node): node.LoseTail(1 + (argument / 8 % 3), isEndKnown: false); break;
+            case 4 when _disksFail && MayLose(node): node.LoseTail(1 + (argument / 8 % 3), lag: argument / 24 % 3); break;
             default: node.Corrupt(end - 1 - (argument / 8 % 8), end - 1 - (argument / 64 % 8)); break;
         }
     }

@@ -19,6 +19,7 @@ internal sealed class VoterNode
     private Offset _committed = Offset.Zero;
     private Offset _storedCommitted = Offset.Zero;
     private Offset? _lostEnd;
+    private bool _isLostEndExact;
 
     public VoterNode(BrokerId id, UInt128 disk)
     {
@@ -79,7 +80,12 @@ internal sealed class VoterNode
     public void Restart()
     {
         var disk = _voter.Meta.Disk;
-        var stored = new StoredVoter(_meta, _snapshot, _logStart, [.. _entries]) { Committed = _storedCommitted, LostEnd = _lostEnd };
+        var stored = new StoredVoter(_meta, _snapshot, _logStart, [.. _entries])
+        {
+            Committed = _storedCommitted,
+            LostEnd = _lostEnd,
+            IsLostEndExact = _isLostEndExact,
+        };
         _voter = _meta is null && stored.LogEnd == Offset.Zero
             ? new QuorumVoter(_id, disk, Limits)
             : new QuorumVoter(_id, stored, () => disk + ((UInt128)1 << 32), Limits);
@@ -102,12 +108,15 @@ internal sealed class VoterNode
 
     /// <summary>Removes the last entries, and restarts.</summary>
     /// <param name="isEndKnown">False if the record of the flushed end is lost too.</param>
-    public void LoseTail(int count, bool isEndKnown = true)
+    /// <param name="lag">After a crash, the number of entries by which that record is outdated. Null after a clean stop.</param>
+    public void LoseTail(int count, bool isEndKnown = true, int? lag = null)
     {
         count = Math.Min(count, _entries.Count);
         if (count == 0) return;
         Lost.AddRange(Stored.TakeLast(count).Select(stored => stored.At));
-        _lostEnd = isEndKnown ? _lostEnd ?? _logStart + _entries.Count : Offset.None;
+        _isLostEndExact = lag is null && (_lostEnd is null || _isLostEndExact);
+        _lostEnd = isEndKnown ? _lostEnd ?? _logStart + (_entries.Count - Math.Min(lag ?? 0, count - 1)) : Offset.None;
+        IsWhole &= lag is null;
         _entries.RemoveRange(_entries.Count - count, count);
         Restart();
     }
@@ -189,7 +198,7 @@ internal sealed class VoterNode
             case VoterEffect.SaveMeta save:
                 _meta = save.Meta;
                 _lostEnd = null;
-                IsWhole |= save.Meta.IsConfirmed && !IsForeign;
+                IsWhole |= save.Meta is { IsConfirmed: true, LostTail: not { IsExact: false } } && !IsForeign;
                 break;
             case VoterEffect.SaveSnapshot save: _snapshot = save.Snapshot; break;
             case VoterEffect.DropBefore drop:

@@ -6,8 +6,8 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>Makes a new journal from one voter's disk, after the disks of a majority were lost. That voter is the only voter of the new
-/// journal, and all its entries up to the first corrupt one count as committed. The cluster keeps its id, so the other brokers can return with the partitions that they
-/// still have.</summary>
+/// journal, and all its entries up to the first corrupt one count as committed. The cluster keeps its id, so the other brokers can return
+/// with the partitions that they still have.</summary>
 /// <remarks>The lost voters may have committed changes that this disk lacks, and clients and logs may have seen them. So every counter
 /// jumps past the values that the old journal can have used: epochs of the quorum and of leaders, producer ids, and the version of the
 /// metadata. The id of the new journal says that it replaces the old journal (<see cref="JournalId"/>). A candidate that has received an

@@ -24,8 +24,8 @@ internal sealed class LogMerge
         _newest = newest.Tail;
         Log = Joined(newest, newest);
         // A voter with an older snapshot may still have the entries that a corrupt snapshot has replaced.
-        while (Log.Snapshot is { IsCorrupt: true } corrupt && logs.FirstOrDefault(log => log.Start < Log.Start && log.Contains(corrupt)) is
-            { } older)
+        while (Log.Snapshot is { IsCorrupt: true } corrupt
+            && logs.FirstOrDefault(log => log.Start < Log.Start && log.Contains(corrupt)) is { } older)
             Log = Joined(older, Log);
         foreach (var log in logs)
             if (log.Snapshot is { IsCorrupt: false } snapshot && Log.Contains(snapshot) && Log.Needs(snapshot.End))
@@ -48,12 +48,13 @@ internal sealed class LogMerge
 
     /// <summary>True if the voter shows that <see cref="Log"/> lacks nothing that was committed with its acknowledgement.</summary>
     /// <param name="log">The voter's log, which was among the merged ones unless it is empty.</param>
-    public bool IsSupportedBy(QuorumResponse.Voted vote, QuorumLog log)
+    public bool IsSupportedBy(QuorumResponse.Voted vote, QuorumLog log, bool haveAllVoted)
     {
         if (!Log.IsIntact) return false; // A snapshot has only committed entries.
-        if (_dropped is not { } dropped) return vote.Supports(_newest);
+        if (_dropped is not { } dropped) return vote.Supports(_newest, haveAllVoted);
         var offset = dropped.End + -1;
-        return log.Start <= offset && !log.Has(offset, dropped.LastEpoch) && vote.Supports(dropped with { End = offset });
+        return log.Start <= offset && !log.Has(offset, dropped.LastEpoch)
+            && vote.Supports(dropped with { End = offset }, isNewestOfAll: false);
     }
 
     /// <summary>Returns a new log with what <paramref name="older"/> has before the start of <paramref name="newer"/>, and the entries of

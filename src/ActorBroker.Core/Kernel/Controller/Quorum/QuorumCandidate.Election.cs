@@ -46,7 +46,7 @@ internal sealed partial class QuorumCandidate
         foreach (var journal in journals)
         {
             if (_journals.Any(other => JournalId.Replaces(other, journal.Key))) continue;
-            var newest = journal.OrderByDescending(v => v.Tail.LastEpoch).ThenByDescending(v => v.Tail.End.Value).ThenBy(IsCorrupt).First();
+            var newest = journal.OrderByDescending(v => (v.Tail.LastEpoch.Value, v.Tail.End.Value)).ThenBy(IsCorrupt).First();
             if (!IsOwn(newest.Voters!)) continue;
             var merge = IsCorrupt(newest) ? Merge(newest, journal, now) : null;
             // A merged log may end before the newest voters. They may still have the entry that it lacks.
@@ -54,15 +54,17 @@ internal sealed partial class QuorumCandidate
             foreach (var set in new[] { newest.Voters!, voters })
                 RequestVotes(set.Addresses([.. _voters.Values.Select(v => v.Address)]), now);
             // A disk that does not count gives no vote. The candidate may still copy its log, because leaders wrote that log.
-            if (votes.Count(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed) && Supports(v)) < voters.Majority) continue;
+            var counted = votes.FindAll(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed));
+            var haveAllVoted = counted.Count == voters.Disks.Count;
+            if (counted.Count(Supports) < voters.Majority) continue;
             if (now < AwaitsAllVotesUntil && voters.Disks.Keys.Any(id => _voters[id].Vote is null)) return;
             if (merge is null) FetchNewest(_voters[newest.Voter.Id], now);
             else Lead(merge.Log, voters, now);
             return;
 
             bool Supports(QuorumResponse.Voted vote) => !IsCorrupt(newest)
-                ? vote.Supports(newest.Tail)
-                : merge is not null && CopyOf(vote) is { } log && merge.IsSupportedBy(vote, log);
+                ? vote.Supports(newest.Tail, haveAllVoted)
+                : merge is not null && CopyOf(vote) is { } log && merge.IsSupportedBy(vote, log, haveAllVoted);
         }
         if (journals.Count == 0 && votes.Count == _voters.Count && !votes.Exists(vote => vote.HasLostJournal))
             Lead(new QuorumLog(), VoterSet.Founding(votes.Select(v => KeyValuePair.Create(v.Voter.Id, v.Voter.Disk))), now);

@@ -88,7 +88,10 @@ internal abstract record QuorumResponse(VoterInfo Voter, Epoch Epoch, long Numbe
         [Tag(1)] public override VoterDamage? Damage { get; init; }
 
         /// <summary>False if the voter has lost entries that may be newer than this tail.</summary>
-        public bool Supports(LogTail tail) => Damage?.LostTail?.IsNewerThan(tail) != true;
+        /// <param name="isNewestOfAll">True if all voters have voted with disks that count, and none has a newer log. Any other voter that
+        /// has acknowledged the lost entries has then shown them.</param>
+        public bool Supports(LogTail tail, bool isNewestOfAll) =>
+            Damage?.LostTail is not { } lost || lost.IsCoveredBy(tail) || (isNewestOfAll && !lost.Tail.IsNewerThan(tail));
     }
 
     /// <param name="Part">A part of the snapshot if the snapshot has the requested entries, or null. The later entries come with the last

@@ -165,6 +165,9 @@ internal sealed class QuorumVoter
         SaveOutline();
         var end = append.Start + append.Entries.Length;
         Commit(Offset.Min(append.Committed, end));
+        // A leader that has committed in its epoch knows of every entry that was committed with the lost acknowledgements.
+        var hasAllCommitted = append.Committed <= end && _log.EpochBefore(append.Committed) == append.Epoch;
+        if (hasAllCommitted && Meta.LostTail?.Tail.IsNewerThan(Tail) == false) Save(Meta with { LostTail = null });
         Answer(append, new QuorumResponse.Appended(Info, append.Epoch, append.Number, end));
     }
 
@@ -278,7 +281,7 @@ internal sealed class QuorumVoter
     /// <summary>Returns the state that fits the log. It changes only with the epoch, the voters or the snapshot, and after a loss.</summary>
     private VoterMeta Outlined(VoterMeta meta)
     {
-        if (meta.LostTail?.IsNewerThan(Tail) == false) meta = meta with { LostTail = null };
+        if (meta.LostTail?.IsCoveredBy(Tail) == true) meta = meta with { LostTail = null };
         if ((VotersWith(meta) ?? meta.Outline?.Voters) is not { } voters) return meta;
         var isCurrent = meta.Outline is { } outline && outline.LastEpoch == Tail.LastEpoch && outline.Snapshot?.End == Snapshot?.End
             && outline.Voters.IsSameAs(voters);

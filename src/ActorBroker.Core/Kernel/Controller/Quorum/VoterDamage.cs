@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <param name="From">The first corrupt entry. Later ranges are reported once this one is repaired.</param>
 /// <param name="To">The offset after the range of corrupt entries, or <paramref name="From"/> if there is none.</param>
 /// <param name="LostTail">See <see cref="VoterMeta.LostTail"/>.</param>
-internal sealed record VoterDamage(Offset SnapshotEnd, Offset From, Offset To, LogTail? LostTail = null)
+internal sealed record VoterDamage(Offset SnapshotEnd, Offset From, Offset To, LostEntries? LostTail = null)
 {
     public static readonly VoterDamage None = new(Offset.Zero, Offset.Zero, Offset.Zero);
 
@@ -21,6 +21,21 @@ internal sealed record VoterDamage(Offset SnapshotEnd, Offset From, Offset To, L
     {
         if (SnapshotEnd > Offset.Zero) yield return $"the snapshot of entries 0 to {SnapshotEnd + -1} is corrupt";
         if (To > From) yield return $"entries {From} to {To + -1} are corrupt";
-        if (LostTail is { } lost) yield return $"the last entries are missing, up to entry {lost.End + -1} of epoch {lost.LastEpoch}";
+        if (LostTail is { } lost) yield return $"the last entries are missing, {lost}";
     }
+}
+
+/// <summary>The end that a voter's log has lost.</summary>
+/// <param name="Tail">The log had this tail.</param>
+/// <param name="IsExact">False after a crash. The record of the flushed end may then be outdated, so the log may have had further entries
+/// of that epoch.</param>
+internal sealed record LostEntries(LogTail Tail, bool IsExact)
+{
+    public LostEntries And(LostEntries? other) =>
+        other is null ? this : new(other.Tail.IsNewerThan(Tail) ? other.Tail : Tail, IsExact && other.IsExact);
+
+    /// <summary>True if a log with this tail is at least as new as the voter's was.</summary>
+    public bool IsCoveredBy(LogTail tail) => IsExact ? !Tail.IsNewerThan(tail) : tail.LastEpoch > Tail.LastEpoch;
+
+    public override string ToString() => $"up to {(IsExact ? "" : "at least ")}entry {Tail.End + -1} of epoch {Tail.LastEpoch}";
 }

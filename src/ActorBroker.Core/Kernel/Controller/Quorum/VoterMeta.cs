@@ -1,4 +1,3 @@
-using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -19,8 +18,8 @@ internal sealed partial record VoterMeta(UInt128 Disk, Epoch VotedEpoch, Candida
     /// <summary>Null while the log is empty, and in the state that an earlier release has stored.</summary>
     [Tag(0)] public LogOutline? Outline { get; init; }
 
-    /// <summary>The newest tail that the log can have had before it lost its end. Null once the log is at least as new again.</summary>
-    [Tag(1)] public LogTail? LostTail { get; init; }
+    /// <summary>Null unless the log has lost its end, and is not known to be complete again.</summary>
+    [Tag(1)] public LostEntries? LostTail { get; init; }
 
     public static VoterMeta New(UInt128 disk) => new(disk, Epoch.None, CandidateId.None, IsConfirmed: false);
 }

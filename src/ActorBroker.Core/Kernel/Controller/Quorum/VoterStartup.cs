@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller.Quorum;
@@ -16,6 +15,9 @@ internal sealed record StoredVoter(VoterMeta? Meta, QuorumSnapshot? Snapshot, Of
     /// <summary>If the log has lost flushed entries at its end, the offset after them, or none if it is unknown. Otherwise null.</summary>
     public Offset? LostEnd { get; init; }
 
+    /// <inheritdoc cref="LostEntries.IsExact"/>
+    public bool IsLostEndExact { get; init; }
+
     public Offset LogEnd => LogStart + Entries.Length;
 }
 
@@ -25,9 +27,9 @@ internal sealed record StoredVoter(VoterMeta? Meta, QuorumSnapshot? Snapshot, Of
 /// <listheader><term>what is corrupt or missing</term><description>outcome</description></listheader>
 /// <item><term>entries</term><description>they keep their offsets and epochs, and the voter votes</description></item>
 /// <item><term>the snapshot</term><description>it keeps its outline, and the voter votes</description></item>
-/// <item><term>the end of the log, up to a known offset</term><description>the voter votes only for logs that are at least as new as
+/// <item><term>the end of the log</term><description>the voter votes only for logs that are at least as new as
 /// <see cref="VoterMeta.LostTail"/></description></item>
-/// <item><term>the end of the log, up to an unknown offset; or the state</term><description>the voter keeps its log for the others to
+/// <item><term>the whole log with the record of its end; or the state</term><description>the voter keeps its log for the others to
 /// copy, but counts as a new disk</description></item>
 /// <item><term>the state, and also the snapshot or all entries with voters</term><description>the log is of no use</description></item>
 /// </list>
@@ -99,8 +101,8 @@ internal sealed class VoterStartup
     {
         if (_stored.LostEnd is { IsNone: false } end)
         {
-            var lost = new LogTail(meta.Outline?.LastEpoch ?? meta.VotedEpoch, end);
-            return meta.LostTail?.IsNewerThan(lost) == true ? meta : meta with { LostTail = lost };
+            var lost = new LostEntries(new(meta.Outline?.LastEpoch ?? meta.VotedEpoch, end), _stored.IsLostEndExact);
+            return meta with { LostTail = lost.And(meta.LostTail) };
         }
         var hadEntries = meta.Outline is { LastEpoch.IsNone: false } || (meta is { Outline: null, LostTail: null, IsConfirmed: true });
         var isOlder = meta.Outline?.LastEpoch > Log.Tail.LastEpoch || (hadEntries && _stored.LogEnd == Offset.Zero);

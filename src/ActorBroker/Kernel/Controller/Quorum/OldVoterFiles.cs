@@ -108,7 +108,8 @@ internal static class OldVoterFiles
         var flushed = ReadMark(files, Path.Combine(folder, MarkName));
         var snapshotEnd = content is null ? Offset.Zero : VoterStore.ReadSnapshot(content).End;
         // The old format did not record the epoch of the last entry, but it can't be higher than that of the vote.
-        if (flushed > Offset.Max(snapshotEnd, IntactEnd(files, folder))) meta = meta with { LostTail = new(meta.VotedEpoch, flushed) };
+        if (flushed > Offset.Max(snapshotEnd, IntactEnd(files, folder)))
+            meta = meta with { LostTail = new(new(meta.VotedEpoch, flushed), IsExact: false) };
         state.Write(wire => VoterMeta.Codec.Write(wire, meta));
     }
 

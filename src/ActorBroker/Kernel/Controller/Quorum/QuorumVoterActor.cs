@@ -213,7 +213,8 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     {
         // While the disk fails, each attempt would log the same recovery.
         var store = VoterStore.Open(
-            _parts.Files, _parts.Folder, () => NowMs, _backoff.HasFailed ? NullLogger.Instance : _parts.Log, _hasFailedFlush);
+            _parts.Files, _parts.Folder, () => NowMs, _backoff.HasFailed ? NullLogger.Instance : _parts.Log, _hasFailedFlush,
+            hasPeers: _parts.OpenFailed is null);
         try
         {
             if (_durableEnd is { } end) store.TruncateTo(end);

@@ -36,10 +36,10 @@ internal sealed class VoterStore : IDisposable
     private readonly ILogger _logger;
     private bool _isFlushed = true;
 
-    private VoterStore(ILogFileSystem files, LogDirectory directory, Func<long> nowMs, ILogger logger)
+    private VoterStore(ILogFileSystem files, LogDirectory directory, Func<long> nowMs, ILogger logger, bool hasPeers)
     {
         _directory = directory;
-        _log = directory.OpenLog(Entries, TopicId.None, Config, nowMs());
+        _log = directory.OpenLog(Entries, TopicId.None, Config with { IsReplicated = hasPeers }, nowMs());
         _state = VoterFile.State(files, directory.Path);
         _snapshot = VoterFile.Snapshot(files, directory.Path);
         _nowMs = nowMs;
@@ -52,16 +52,17 @@ internal sealed class VoterStore : IDisposable
 
     /// <param name="hasFailedFlush">True if a flush has failed since the last successful open. Opening then rewrites the state and the
     /// snapshot, and so fails on a full disk.</param>
+    /// <param name="hasPeers">True if other voters can repair the log, so that it may give up entries that can't be read.</param>
     /// <exception cref="LogStorageException">The folder is in use, or can't be read.</exception>
     /// <exception cref="InvalidDataException">The log is too corrupt to be opened.</exception>
-    public static VoterStore Open(ILogFileSystem files, string folder, Func<long> nowMs, ILogger logger, bool hasFailedFlush = false)
+    public static VoterStore Open(
+        ILogFileSystem files, string folder, Func<long> nowMs, ILogger logger, bool hasFailedFlush = false, bool hasPeers = false)
     {
-        CheckIdentity(files, folder);
         var directory = LogDirectory.Open(files, folder, Owner, logger);
         try
         {
             OldVoterFiles.Upgrade(files, folder);
-            var store = new VoterStore(files, directory, nowMs, logger);
+            var store = new VoterStore(files, directory, nowMs, logger, hasPeers);
             if (store._log.Damage.LostTail is { } lost && lost.Flushed == lost.From) store._log.AcknowledgeLostTail();
             store.OpenFile(store._state, hasFailedFlush);
             store.OpenFile(store._snapshot, hasFailedFlush);
@@ -103,7 +104,11 @@ internal sealed class VoterStore : IDisposable
             return new StoredVoter(meta, snapshot, _log.LogStartOffset, ReadEntries(out var committed))
             {
                 Committed = committed,
-                LostEnd = _log.Damage.LostTail?.Flushed,
+                // Without its folder, only the superblock knows the log's end, and only that of the last clean stop.
+                LostEnd = _log.Damage.LostTail is not { } lost ? null
+                    : _log.HasFolder || _directory.WasClosedCleanly ? lost.Flushed
+                    : Offset.None,
+                IsLostEndExact = _directory.WasClosedCleanly,
             };
         }
         catch (Exception e) when (e is WireException or LogStorageException { Failure: LogStorageFailure.Corrupt })
@@ -124,7 +129,7 @@ internal sealed class VoterStore : IDisposable
                 break;
             case VoterEffect.SaveSnapshot(var snapshot): _snapshot.Write(snapshot.Write); break;
             case VoterEffect.DropBefore(var start):
-                _log.HighWatermark = _log.LogEndOffset;
+                _log.HighWatermark = start;
                 _log.AdvanceLogStart(start, _nowMs());
                 break;
             case VoterEffect.Reset(var start):
@@ -134,6 +139,7 @@ internal sealed class VoterStore : IDisposable
             case VoterEffect.Truncate(var end):
                 LowerDurableEnd(end);
                 Changed(() => _log.TruncateTo(end, _nowMs()));
+                Invariant.Holds(_log.LogEndOffset == end);
                 break;
             case VoterEffect.Write write: Changed(() => Write(write)); break;
             case VoterEffect.Repair(var start, var entries): Repair(start, entries); break;
@@ -194,19 +200,6 @@ internal sealed class VoterStore : IDisposable
     {
         var wire = new WireReader(content.AsSpan());
         return QuorumSnapshot.Read(ref wire);
-    }
-
-    /// <summary>All journals have the same identity, so any other content of <c>meta.properties</c> is corruption.</summary>
-    private static void CheckIdentity(ILogFileSystem files, string folder)
-    {
-        try
-        {
-            if (files.DirectoryExists(folder)) DirectoryOwnership.Check(files, folder, Owner);
-        }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Directory)
-        {
-            throw new InvalidDataException($"{Path.Combine(folder, MetaProperties.FileName)} is corrupt.", e);
-        }
     }
 
     /// <summary>Makes both copies durable and equal, because the voter will vouch for the newer one.</summary>
