@@ -15,11 +15,10 @@ public class DamagedDataTests
         using var folder = new TempFolder();
         (string File, int Lost)[] damages =
         [
-            (Log, 1), (Log + " bit", 1), ("00000000000000000000.index", 0), ("00000000000000000000.timeindex", 0),
-            ("leader-epoch-checkpoint", 0),
+            (Log, 1), (Log + " bit", 1), ("00000000000000000000.frames", 0), ("manifest.1", 0), ("manifest.2", 0),
         ];
         var topics = damages.Select((_, i) => $"damaged{i}").ToArray();
-        await using var broker = await FilledAsync(folder, topics, "log.index.interval.bytes=64");
+        await using var broker = await FilledAsync(folder, topics);
         await broker.KillAsync();
         foreach (var (topic, (file, _)) in topics.Zip(damages)) Damage(Path.Combine(broker.Data, topic + "-0"), file);
 
@@ -38,16 +37,16 @@ public class DamagedDataTests
     }
 
     [SkippableFact]
-    public async Task No_record_is_lost_if_the_checkpoints_of_the_data_directory_are_damaged()
+    public async Task No_record_is_lost_if_the_superblock_of_the_data_directory_is_damaged()
     {
         using var folder = new TempFolder();
         await using var broker = await FilledAsync(folder, ["damaged"]);
-        foreach (var file in new[] { "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "log-start-offset-checkpoint" })
+        foreach (var copies in new[] { "1", "2", "12" })
         {
             Assert.Equal(0, await broker.StopAsync());
-            await File.WriteAllTextAsync(Path.Combine(broker.Data, file), "0\n7\nrubbish");
+            foreach (var copy in copies) await File.WriteAllTextAsync(Path.Combine(broker.Data, $"superblock.{copy}"), "rubbish");
             await broker.StartAgainAsync();
-            var seen = await ExternalClient.Confluent.ConsumeAsync(broker.Bootstrap, "damaged", Records, group: file);
+            var seen = await ExternalClient.Confluent.ConsumeAsync(broker.Bootstrap, "damaged", Records, group: copies);
             Assert.Equal(Values(Records), seen.Select(record => record.Value));
         }
     }
@@ -69,11 +68,11 @@ public class DamagedDataTests
         }
     }
 
-    private static async Task<BrokerProcess> FilledAsync(TempFolder folder, string[] topics, params string[] settings)
+    private static async Task<BrokerProcess> FilledAsync(TempFolder folder, string[] topics)
     {
         ExternalClient.Kcat.OrSkip();
         ExternalClient.Confluent.OrSkip();
-        var broker = await BrokerProcess.StartAsync(folder["data"], settings);
+        var broker = await BrokerProcess.StartAsync(folder["data"]);
         try
         {
             await Task.WhenAll(topics.Select(topic => FillAsync(broker, topic)));

@@ -21,7 +21,7 @@ public sealed class MissingFileTests : AcceptanceTest
     }
 
     [Theory]
-    [InlineData("0*index", true)]
+    [InlineData("0*frames", true)]
     [InlineData("0*", false)]
     [InlineData("", false)]
     public async Task Deleted_files_affect_only_their_partition(string removed, bool isOnline)
@@ -72,13 +72,18 @@ public sealed class MissingFileTests : AcceptanceTest
         }
     }
 
-    /// <summary>Cleaners of /tmp delete files that were not read for days, such as this one.</summary>
-    [Fact]
-    public async Task Without_meta_properties_the_broker_starts_in_its_cluster()
+    /// <summary>Cleaners of /tmp delete files that were not read for days, such as these.</summary>
+    [Theory]
+    [InlineData("meta.properties")]
+    [InlineData("superblock.*")]
+    [InlineData("meta.properties", "superblock.*")]
+    public async Task Without_the_files_that_identify_it_the_broker_starts_in_its_cluster(params string[] patterns)
     {
         await FillAsync();
         var cluster = (await Client.AskAsync(new DescribeClusterRequest())).ClusterId;
-        foreach (var file in Directory.GetFiles(Folder, "meta.properties", SearchOption.AllDirectories)) File.Delete(file);
+        await StopAsync();
+        foreach (var file in patterns.SelectMany(pattern => Directory.GetFiles(Folder, pattern, SearchOption.AllDirectories)))
+            File.Delete(file);
         for (var round = 0; round < 2; round++)
         {
             await RestartAsync();

@@ -1,4 +1,5 @@
 using ActorBroker.Hosting.Options;
+using ActorBroker.Tests.Support.Checker;
 using Akka.Actor;
 using Akka.Persistence;
 
@@ -42,7 +43,7 @@ public sealed class SharedActorSystemTests : IAsyncLifetime
         await Clients.ProduceAsync(broker, "t", "hello");
         await _system.Terminate();
         await broker.Stopped.WaitAsync(Clients.MaxWait);
-        Assert.True(File.Exists(Path.Combine(_folder, ".kafka_cleanshutdown")));
+        Assert.True(DataDirectory.IsClosedCleanly(_folder));
         await broker.DisposeAsync();
     }
 

@@ -274,8 +274,7 @@ public sealed class StorageFaultTests
         await cluster.StopAsync(3);
         await cluster.StopAsync(2);
         cluster.DiskOf(2).DeleteDirectory(Folder);
-        foreach (var file in cluster.DiskOf(2).List("data").Where(file => file.Name.EndsWith("-checkpoint", StringComparison.Ordinal)))
-            cluster.DiskOf(2).DeleteFile($"data/{file.Name}");
+        foreach (var copy in "12") cluster.DiskOf(2).DeleteFile($"data/superblock.{copy}");
         await cluster.StartOneAsync(2);
         await cluster.UntilAsync(image => PartitionIn(image).Leader.Value == 2);
 

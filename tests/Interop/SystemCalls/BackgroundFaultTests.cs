@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Tests.Interop.Processes;
+using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Interop.SystemCalls;
 
@@ -74,9 +75,9 @@ public sealed class BackgroundFaultTests(FaultyBroker broker) : IClassFixture<Fa
     }
 
     [SkippableTheory]
-    [InlineData(FaultyCall.Flush, Errno.EIO, "/*-0/*.index")]
-    [InlineData(FaultyCall.Flush, Errno.EIO, "/recovery-point-offset-checkpoint.tmp")]
-    [InlineData(FaultyCall.Rename, Errno.EROFS, "/recovery-point-offset-checkpoint")]
+    [InlineData(FaultyCall.Write, Errno.EIO, "/*-0/*.producers.tmp")]
+    [InlineData(FaultyCall.Write, Errno.EIO, "/superblock.1")]
+    [InlineData(FaultyCall.Write, Errno.EROFS, "/superblock.*")]
     public async Task A_shutdown_that_fails_to_save_a_file_is_not_marked_as_clean(FaultyCall call, Errno error, string files)
     {
         var ledger = await broker.BeginAsync();
@@ -87,7 +88,7 @@ public sealed class BackgroundFaultTests(FaultyBroker broker) : IClassFixture<Fa
         await broker.Process.StopAsync();
         broker.Faults.AssertFired();
         await broker.LoggedAsync(fault.Text);
-        Assert.False(File.Exists(Path.Combine(broker.Process.Data, ".kafka_cleanshutdown")));
+        Assert.False(DataDirectory.IsClosedCleanly(broker.Process.Data));
         await broker.AssertRecoversAsync(ledger);
     }
 

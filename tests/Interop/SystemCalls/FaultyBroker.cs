@@ -1,4 +1,5 @@
 using ActorBroker.Tests.Interop.Processes;
+using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Interop.SystemCalls;
 
@@ -60,7 +61,7 @@ public sealed class FaultyBroker : IAsyncLifetime, IDisposable
         await LoggedAsync(fault.Text);
         await LoggedAsync("All data directories have failed");
         await UntilAsync(() => Process.HasExited, () => Log);
-        Assert.False(File.Exists(Path.Combine(Process.Data, ".kafka_cleanshutdown")));
+        Assert.False(DataDirectory.IsClosedCleanly(Process.Data));
     }
 
     /// <summary>Ends the fault, kills and restarts the broker, and checks that it accepts a record and has lost none.</summary>

@@ -17,6 +17,10 @@ internal static class DataDirectory
 {
     private const int MaxDecompressedBytes = 64 << 20;
 
+    public static bool IsClosedCleanly(string directory) =>
+        Superblock.FileIn(PhysicalFileSystem.Instance, directory).Read() is { } content
+        && Superblock.Read(content).ClosedInEpoch is not null;
+
     /// <summary>Reads the replica of a partition from its files.</summary>
     /// <exception cref="InvalidDataException">A batch is damaged.</exception>
     public static ReplicaLog Read(ILogFileSystem files, string directory, BrokerId broker, TopicPartition partition)

@@ -56,7 +56,6 @@ internal sealed class VoterStore : IDisposable
     /// <exception cref="InvalidDataException">The log is too corrupt to be opened.</exception>
     public static VoterStore Open(ILogFileSystem files, string folder, Func<long> nowMs, ILogger logger, bool hasFailedFlush = false)
     {
-        CheckIdentity(files, folder);
         var directory = LogDirectory.Open(files, folder, Owner, logger);
         try
         {
@@ -194,19 +193,6 @@ internal sealed class VoterStore : IDisposable
     {
         var wire = new WireReader(content.AsSpan());
         return QuorumSnapshot.Read(ref wire);
-    }
-
-    /// <summary>All journals have the same identity, so any other content of <c>meta.properties</c> is corruption.</summary>
-    private static void CheckIdentity(ILogFileSystem files, string folder)
-    {
-        try
-        {
-            if (files.DirectoryExists(folder)) DirectoryOwnership.Check(files, folder, Owner);
-        }
-        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Directory)
-        {
-            throw new InvalidDataException($"{Path.Combine(folder, MetaProperties.FileName)} is corrupt.", e);
-        }
     }
 
     /// <summary>Makes both copies durable and equal, because the voter will vouch for the newer one.</summary>
