@@ -60,6 +60,7 @@ internal sealed class LogManifest(PartitionLog log, ManifestFile file, Manifest?
             Checkpoint = log.Checkpoint,
             CleanedUpTo = cleanedUpTo ?? log.Compaction.CleanedUpTo,
             StaleFrom = log.Damage.StaleFrom,
+            Boot = Manifest.BootOf(log.Files),
             Epochs = log.Epochs.TruncatedTo(end),
             Segments = [.. segments.All.Select(segment => new ListedSegment(segment.Id, segment == segments.Active ? null : segment.Frames.View))],
         };

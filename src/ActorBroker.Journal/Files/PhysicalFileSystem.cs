@@ -17,20 +17,19 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
 
     public static readonly PhysicalFileSystem Instance = new();
 
-    public string? BootId
+    private static readonly Lazy<string?> CurrentBoot = new(static () =>
     {
-        get
+        try
         {
-            try
-            {
-                return OperatingSystem.IsLinux() ? TextInput.ReadFile(BootIdOfLinux) : null;
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                return null; // A sandbox hides the file.
-            }
+            return OperatingSystem.IsLinux() ? TextInput.ReadFile(BootIdOfLinux) : null;
         }
-    }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null; // A sandbox hides the file.
+        }
+    });
+
+    public string? BootId => CurrentBoot.Value;
 
     /// <summary>True if only the owner may use new files and folders.</summary>
     private bool IsPrivate { get; init; } = true;

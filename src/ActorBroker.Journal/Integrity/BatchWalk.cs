@@ -158,7 +158,7 @@ internal sealed class BatchWalk : IDisposable
     private long NextCandidate()
     {
         if (Frame.Kind == FrameKind.Hole) return Frame.End;
-        if (_untagged?.EndOfCorrupt(_next) is { } end) return end;
+        if (_untagged?.EndOfCorrupt(_next, followsIntact: _next == EndPosition) is { } end) return end;
         var bytes = _chunk.At(_next + 1, RecordBatchHeader.SizeBytes);
         if (bytes.Length < RecordBatchHeader.SizeBytes) return Frame.End;
         var distance = bytes[RecordBatchHeader.MagicAt..].IndexOf(RecordBatchHeader.CurrentMagic);

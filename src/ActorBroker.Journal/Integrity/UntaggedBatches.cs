@@ -23,6 +23,10 @@ internal sealed class UntaggedBatches
     /// <summary>The position of a batch that overlaps its predecessor. Either offset may be the wrong one.</summary>
     private long _overlapping = -1;
 
+    /// <summary>The end of a batch that reaches past the last byte, or null. Unless only its length is corrupt, all that follows are its
+    /// records.</summary>
+    private Offset? _afterIncomplete;
+
     public UntaggedBatches(ChunkReader chunk, in Frame frame, LeaderEpochs epochs, Offset knownEnd)
     {
         _chunk = chunk;
@@ -40,13 +44,15 @@ internal sealed class UntaggedBatches
         if (_matchesDigest) return true;
         var end = position + header.TotalBytes;
         var successor = HeaderAt(end);
-        if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To) return false;
+        if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To || header.BaseOffset != (_afterIncomplete ?? header.BaseOffset))
+            return false;
         var following = successor?.BaseOffset ?? (end == _frame.End ? _frame.To : Offset.None);
         // Without any record, a batch between two gaps is what compaction leaves. A digest that does not match may be about this batch.
         var fitsGap = _frame.Kind == FrameKind.Unknown && successor?.BaseOffset > header.NextOffset && position != _overlapping;
         if (continues || following == header.NextOffset || header.NextOffset == _knownEnd || fitsGap)
         {
             _epoch = header.LeaderEpoch;
+            _afterIncomplete = null;
             return true;
         }
         if (position != _overlapping) _overlapping = end;
@@ -55,11 +61,17 @@ internal sealed class UntaggedBatches
 
     /// <summary>Returns where a corrupt batch ends, if its length leads to another header. Its records are not searched then, because a
     /// value may itself contain batches.</summary>
-    public long? EndOfCorrupt(long position) =>
-        HeaderAt(position) is { } corrupt && position + corrupt.TotalBytes is var end
-            && (_matchesDigest || HeaderAt(end)?.BaseOffset == corrupt.NextOffset)
-            ? end
-            : null;
+    public long? EndOfCorrupt(long position, bool followsIntact)
+    {
+        if (HeaderAt(position) is { } corrupt)
+        {
+            var end = position + corrupt.TotalBytes;
+            return _matchesDigest || HeaderAt(end)?.BaseOffset == corrupt.NextOffset ? end : null;
+        }
+        if (followsIntact && RecordBatchHeader.TryRead(_chunk.At(position, RecordBatchHeader.SizeBytes), out var cut) && cut.Fits(int.MaxValue))
+            _afterIncomplete = cut.NextOffset;
+        return null;
+    }
 
     private bool ConfirmsEpoch(in RecordBatchHeader header, RecordBatchHeader? successor)
     {

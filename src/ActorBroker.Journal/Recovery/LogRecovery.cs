@@ -11,7 +11,8 @@ namespace ActorBroker.Journal.Recovery;
 
 /// <summary>Compares a log's files with what was recorded about them. It works the same after a clean stop and after a crash.</summary>
 /// <remarks>
-/// The durable end is the highest offset that the superblock, the manifest or the flushed mark records as flushed or committed.
+/// The durable end is the highest offset that the superblock, the manifest or the flushed mark records as flushed or committed. If
+/// the machine has not restarted, nothing but the last write can be torn, so every batch that an intact one follows is before that end.
 /// <code>
 /// frame    batch     place                                            action
 /// intact   matches   anywhere                                         keep
@@ -38,6 +39,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
     private FlushedMark? _mark;
     private LogCheckpoint _known;
     private int _serial;
+    private bool _isSameBoot;
 
     private Offset DurableEnd => Offset.Max(_known.Flushed, _known.HighWatermark);
 
@@ -63,6 +65,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             Log.ManifestDamaged(logger, place.Directory, saved is null ? "the segments" : "the other copy");
         var manifest = saved ?? new();
         _epochs = manifest.Epochs;
+        _isSameBoot = manifest.Boot != 0 && manifest.Boot == Manifest.BootOf(place.Files);
         _serial = manifest.Segments.Select(listed => listed.Id.Serial).Append(_folder.HighestSerial).Max();
         if (!manifest.StaleFrom.IsNone) _damage.MarkStale(manifest.StaleFrom);
         LoadSegments(manifest);
@@ -222,8 +225,10 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
     private void AddUnframed(LogSegment segment, OffsetRange corrupt)
     {
         _damage.Add(corrupt);
-        if (!corrupt.IsEmpty && corrupt.To <= DurableEnd) _damage.MarkStale(segment.BaseOffset);
+        if (!corrupt.IsEmpty && IsDurable(corrupt)) _damage.MarkStale(segment.BaseOffset);
     }
+
+    private bool IsDurable(OffsetRange corrupt) => corrupt.To <= DurableEnd || _isSameBoot;
 
     /// <summary>Returns the offset after the last batch to keep.</summary>
     private Offset FindEnd()
@@ -245,7 +250,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             for (var isFound = true; isFound;)
             {
                 isFound = walk.MoveNext();
-                if (!walk.Gap.IsEmpty && (walk.Gap.To > DurableEnd || (!isFound && segment == _segments[^1])))
+                if (!walk.Gap.IsEmpty && (!IsDurable(walk.Gap) || (!isFound && segment == _segments[^1])))
                 {
                     RejectUnreadable(segment, walk);
                     return end;

@@ -1,3 +1,4 @@
+using System.Text;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Format;
@@ -5,6 +6,7 @@ using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Recovery;
 
@@ -26,10 +28,15 @@ internal sealed record Manifest
     /// <summary>The aborted transactions must be rebuilt from this offset on, or none.</summary>
     public Offset StaleFrom { get; init; } = Offset.None;
 
+    /// <summary>A hash of the machine's boot ID, or 0. While that boot lasts, no write before the last one is torn.</summary>
+    public uint Boot { get; init; }
+
     /// <summary>An epoch is listed before its first batch is written.</summary>
     public LeaderEpochs Epochs { get; init; } = LeaderEpochs.Empty;
 
     public IReadOnlyList<ListedSegment> Segments { get; init; } = [];
+
+    public static uint BootOf(ILogFileSystem files) => files.BootId is { } id ? Crc32C.Compute(Encoding.UTF8.GetBytes(id)) : 0;
 
     public static Manifest Read(ReadOnlySpan<byte> content)
     {
@@ -40,6 +47,7 @@ internal sealed record Manifest
             Checkpoint = new(wire.Int32(), wire.Offset(), wire.Offset(), wire.Offset(), wire.Offset()),
             CleanedUpTo = wire.Offset(),
             StaleFrom = wire.Offset(),
+            Boot = (uint)wire.Int32(),
         };
         var epochs = new EpochStart[wire.Int32()];
         foreach (ref var epoch in epochs.AsSpan()) epoch = new(wire.Epoch(), wire.Offset());
@@ -60,6 +68,7 @@ internal sealed record Manifest
         wire.Int32(truncations);
         foreach (var offset in (ReadOnlySpan<Offset>)[flushed, highWatermark, logStart, removedBelow, CleanedUpTo, StaleFrom])
             wire.Offset(offset);
+        wire.Int32((int)Boot);
         wire.Int32(Epochs.Entries.Length);
         foreach (var (epoch, start) in Epochs.Entries)
         {

@@ -76,7 +76,7 @@ internal sealed class FakeReplica : ReceiveActor
         var files = new InMemoryFileSystem(TimeProvider.System);
         files.CreateDirectory("/data");
         var place = new LogPlace(files, $"/data/{partition}", partition, new TopicId(7));
-        return PartitionLog.Open(place, LogConfig.Default, CheckpointedOffsets.None, nowMs: 0, NullLogger.Instance);
+        return PartitionLog.Open(place, LogConfig.Default, default, nowMs: 0, NullLogger.Instance);
     }
 
     private void Read(ReadRequest read)

@@ -182,7 +182,7 @@ public sealed class LogCleanerTests : ReplicaTest
     private PartitionLog OpenAgain(TopicPartition partition, LogConfig config)
     {
         var place = new LogPlace(Logs.Disk, "/data/" + partition, partition, new TopicId(8));
-        using (var log = PartitionLog.Open(place, config, CheckpointedOffsets.None, 0, NullLogger.Instance))
+        using (var log = PartitionLog.Open(place, config, default, 0, NullLogger.Instance))
         {
             for (var i = 0; i < 2 * SegmentRecords; i++)
             {
@@ -191,7 +191,7 @@ public sealed class LogCleanerTests : ReplicaTest
             }
             log.Close(clean: true);
         }
-        var checkpoint = CheckpointedOffsets.None with { IsClean = true, HighWatermark = new(2 * SegmentRecords) };
+        var checkpoint = new LogCheckpoint { HighWatermark = new(2 * SegmentRecords) };
         return PartitionLog.Open(place, config, checkpoint, 0, NullLogger.Instance);
     }
 

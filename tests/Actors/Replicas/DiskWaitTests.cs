@@ -21,7 +21,7 @@ public sealed class DiskWaitTests : ReplicaTest
     [InlineData(true)]
     public async Task No_serving_thread_reads_a_cold_segment_or_its_index(bool onlyCommitted)
     {
-        var replica = await AssignAsync(Assignment(Kept with { SegmentBytes = 2000, IndexIntervalBytes = 0 }));
+        var replica = await AssignAsync(Assignment(Kept with { SegmentBytes = 2000 }));
         for (var i = 0; i < 60; i++) await Append(replica, TestAppend.Of(1));
         var loadedByServingThread = new ConcurrentDictionary<string, bool>();
         Logs.Disk.WatchReads(path =>

@@ -41,7 +41,7 @@ public sealed class FileHandleTests : ReplicaTest, IDisposable
     {
         public PartitionLog Open(TopicPartition partition, TopicId topic, LogConfig config) => PartitionLog.Open(
             new LogPlace(new PhysicalFileSystem(), Path.Combine(folder, partition.ToString()), partition, topic),
-            config, CheckpointedOffsets.None, 0, NullLogger.Instance);
+            config, default, 0, NullLogger.Instance);
 
         public void Delete(TopicPartition partition, TopicId topic) =>
             Directory.Delete(Path.Combine(folder, partition.ToString()), recursive: true);

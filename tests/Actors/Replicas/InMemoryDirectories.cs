@@ -27,7 +27,7 @@ internal sealed class InMemoryDirectories : IDataDirectories
         MayOpen.Wait();
         if (FailOpen is not null) throw FailOpen;
         var place = new LogPlace(Disk, "/data/" + partition, partition, topic);
-        var log = PartitionLog.Open(place, config, CheckpointedOffsets.None, 0, NullLogger.Instance);
+        var log = PartitionLog.Open(place, config, default, 0, NullLogger.Instance);
         Opened.Enqueue(log);
         return log;
     }

@@ -36,7 +36,7 @@ internal static class JournalAppendAgainstWrite
             var place = new LogPlace(
                 PhysicalFileSystem.Instance, Path.Combine(folder.FullName, "bench-0"), new("bench", 0), new TopicId(1));
             Directory.CreateDirectory(place.Directory);
-            using var log = PartitionLog.Open(place, LogConfig.Default, CheckpointedOffsets.None, nowMs: 0, NullLogger.Instance);
+            using var log = PartitionLog.Open(place, LogConfig.Default, default, nowMs: 0, NullLogger.Instance);
             return Measure(batches, () =>
             {
                 foreach (var batch in batches)

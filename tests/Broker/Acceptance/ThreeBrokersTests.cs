@@ -1,5 +1,4 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Hosting;

@@ -85,7 +85,7 @@ internal sealed class ReplicaBroker : IAsyncDisposable, IDataDirectories
     }
 
     PartitionLog IDataDirectories.Open(TopicPartition partition, TopicId topic, LogConfig config) =>
-        PartitionLog.Open(new(_disk, Path.Combine(_folder, partition.ToString()), partition, topic), config, CheckpointedOffsets.None, 0,
+        PartitionLog.Open(new(_disk, Path.Combine(_folder, partition.ToString()), partition, topic), config, default, 0,
             NullLogger.Instance);
 
     void IDataDirectories.Delete(TopicPartition partition, TopicId topic) =>

@@ -131,7 +131,7 @@ internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
     }
 
     PartitionLog IDataDirectories.Open(TopicPartition partition, TopicId topic, LogConfig config) => _logs[partition] = PartitionLog.Open(
-        new(_disk, "/data/" + partition, partition, topic), config, CheckpointedOffsets.None, 0,
+        new(_disk, "/data/" + partition, partition, topic), config, default, 0,
         Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance);
 
     void IDataDirectories.Delete(TopicPartition partition, TopicId topic) => _disk.DeleteDirectory("/data/" + partition);

@@ -1,4 +1,3 @@
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Inspection;
 using ActorBroker.Protocol;

@@ -1,5 +1,5 @@
 using System.Text;
-using ActorBroker.Journal.Checkpoints;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -19,7 +19,8 @@ public class DataDirectoryTests
         _files.CreateDirectory("data/orders-0");
         Write("data/orders-0/00000000000000000000.log", TestBatches.Of(0, epoch: 3, ("a", "a0"), ("b", "b0")));
         Write("data/orders-0/00000000000000000002.log", TestBatches.Of(2, epoch: 4, ("a", null)));
-        new OffsetCheckpoint(_files, "data/" + OffsetCheckpoint.Replication).Write([new(_partition, new(2))]);
+        var superblock = new Superblock(new("cluster", new(1), new(1))).With(_partition, new(new(7), new() { HighWatermark = new(2) }));
+        Superblock.FileIn(_files, "data").Write(superblock.Write);
 
         var log = DataDirectory.Read(_files, "data", new(1), _partition);
 

@@ -63,7 +63,7 @@ public class CopiedBatchesTests
         Assert.Equal((0, Offset.None), (recovered.Producers.Count, recovered.FirstOpenTransaction));
         Assert.True(recovered.AdvanceLogStart(start, nowMs: 0));
 
-        PartitionLog Open() => PartitionLog.Open(place, new() { IsMirrored = true }, CheckpointedOffsets.None, 0, NullLogger.Instance);
+        PartitionLog Open() => PartitionLog.Open(place, new() { IsMirrored = true }, default, 0, NullLogger.Instance);
 
         static void Append(PartitionLog log, List<Memory<byte>> batches)
         {

@@ -35,7 +35,7 @@ public class KafkaBatchesTests
     }
 
     private static PartitionLog Open(LogPlace place) =>
-        PartitionLog.Open(place, new() { IsMirrored = true, CleanupCompact = true }, CheckpointedOffsets.None, 0, NullLogger.Instance);
+        PartitionLog.Open(place, new() { IsMirrored = true, CleanupCompact = true }, default, 0, NullLogger.Instance);
 
     private static void Append(PartitionLog log, List<Memory<byte>> batches)
     {

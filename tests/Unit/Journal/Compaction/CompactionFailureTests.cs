@@ -60,7 +60,7 @@ public sealed class CompactionFailureTests
         disk.Files.FreeBytes = 10;
         Assert.Equal(LogStorageFailure.DiskFull, Assert.Throws<LogStorageException>(() => log.Compact(TestBatch.Time + 20)).Failure);
         Assert.Equal(10, disk.Files.FreeBytes); // Left for the log's owner.
-        Assert.Empty(disk.Names(".cleaned"));
+        Assert.Equal(log.SegmentCount, disk.Names().Length);
         Assert.Equal(expected, log.Table());
         disk.Files.FreeBytes = long.MaxValue;
         Assert.True(log.Compact(TestBatch.Time + 20));
@@ -105,7 +105,7 @@ public sealed class CompactionFailureTests
         // After a kill the checkpoints may be as old as the log.
         using var log = disk.Open(Config);
         Assert.True(expected.SequenceEqual(log.Table()), when);
-        Assert.Empty(disk.Names(".cleaned").Concat(disk.Names(".swap")));
+        Assert.Equal(log.SegmentCount, disk.Names().Length);
         log.Commit();
         log.Compact(TestBatch.Time + 40);
         Assert.True(expected.SequenceEqual(log.Table()), $"{when}, after the next compaction");

@@ -2,6 +2,7 @@ using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Producers;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -46,7 +47,7 @@ public sealed class CompactionTests
             compacted.Close(clean: true);
         }
 
-        using var log = _disk.OpenClean(config);
+        using var log = _disk.Open(config);
         log.Commit();
         log.ApplyRetention(TestBatch.Time + Day + 1);
         Assert.Equal(["c"], log.Records().Select(record => record.Key)); // The disk's clock has stamped the last segment.
@@ -236,7 +237,7 @@ public sealed class CompactionTests
     {
         using (var log = Filled(Small, Batch(("a", "1")), Batch(("a", "2")), Batch(("a", "3")))) log.Close(clean: true);
         var config = Small with { MinCompactionLagMs = 1, FileDeleteDelayMs = 0 };
-        using var reopened = _disk.Open(config, CheckpointedOffsets.None with { IsClean = true, HighWatermark = new(3) });
+        using var reopened = _disk.Open(config, new LogCheckpoint { HighWatermark = new(3) });
         _disk.Files.WatchReads(_ =>
         {
             _disk.Files.Watch = null;
@@ -302,7 +303,7 @@ public sealed class CompactionTests
             filled.Close(clean: true);
         }
         _disk.Files.DeleteFile(_disk.PathOf(1));
-        using var log = _disk.OpenClean(Small);
+        using var log = _disk.Open(Small);
         using var empty = log.Read(0, skipsEmpty: true);
         Assert.Equal(0, empty.FirstOffset.Value);
         Assert.Throws<LogStorageException>(() => log.Read(1, skipsEmpty: true));
@@ -363,7 +364,7 @@ public sealed class CompactionTests
             for (var i = 0; i < 40; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
             log.Close(clean: true);
         }
-        using var reopened = _disk.Open(config, CheckpointedOffsets.None with { IsClean = true, HighWatermark = new(40) });
+        using var reopened = _disk.Open(config, new LogCheckpoint { HighWatermark = new(40) });
         _disk.Files.WatchReads(_ =>
         {
             _disk.Files.Watch = null;
@@ -401,7 +402,7 @@ public sealed class CompactionTests
                         model.Compact(log.Compaction.CleanedUpTo, now);
                     break;
                 default:
-                    var checkpoint = CheckpointedOffsets.None with
+                    var checkpoint = default with
                     {
                         IsClean = random.Next(2) == 0,
                         CleanedUpTo = log.Compaction.CleanedUpTo,

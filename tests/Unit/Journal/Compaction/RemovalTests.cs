@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -113,7 +114,7 @@ public sealed class RemovalTests
         var log = Filled(Small, Batch(("a", "1")), Batch(("a", null)), Batch(("x", "1")));
         Assert.True(log.Compact());
         log.Close(clean: true);
-        using var reopened = _disk.Open(Small, CheckpointedOffsets.None with { IsClean = true, CleanedUpTo = log.Compaction.CleanedUpTo });
+        using var reopened = _disk.Open(Small, new LogCheckpoint { CleanedUpTo = log.Compaction.CleanedUpTo });
         reopened.Commit();
         Assert.False(reopened.Compact(Later - 1));
         Assert.True(reopened.Compact(Later));

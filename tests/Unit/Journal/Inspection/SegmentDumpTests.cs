@@ -1,5 +1,8 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Inspection;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Inspection;
@@ -10,7 +13,7 @@ public sealed class SegmentDumpTests
 
     public SegmentDumpTests()
     {
-        var log = _disk.Open(new LogConfig { IndexIntervalBytes = 100 });
+        var log = _disk.Open(LogConfig.Default);
         for (var i = 0; i < 50; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
         log.Close(clean: true);
     }
@@ -38,22 +41,16 @@ public sealed class SegmentDumpTests
     }
 
     [Fact]
-    public void Only_damaged_index_entries_do_not_match_the_log()
+    public void Frames_show_their_own_corruption_and_that_of_their_batches()
     {
-        Assert.NotEmpty(SegmentDump.OffsetEntries(_disk.Files, _disk.PathOf(0, ".index")));
-        Assert.NotEmpty(SegmentDump.TimeEntries(_disk.Files, _disk.PathOf(0, ".timeindex")));
-        Assert.Empty(SegmentDump.VerifyIndexes(_disk.Files, _disk.PathOf(0)));
-        _disk.Files.FlipBit(_disk.PathOf(0, ".index"), 8 + 5 * 64);
-        _disk.Files.FlipBit(_disk.PathOf(0, ".timeindex"), 8 * 12 * 7 + 3);
-        Assert.Equal(2, SegmentDump.VerifyIndexes(_disk.Files, _disk.PathOf(0)).Count());
-    }
+        var path = _disk.PathOf(0, SegmentName.Frames);
+        _disk.Files.FlipBit(path, 8 * FrameFile.BytesOf(1));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((3 * TestBatch.Of(1).Length) + 7));
 
-    [Fact]
-    public void The_zeros_of_a_preallocated_index_are_ignored()
-    {
-        var path = _disk.PathOf(0, ".index");
-        var before = SegmentDump.OffsetEntries(_disk.Files, path);
-        _disk.Files.WriteAll(path, [.. _disk.Files.ReadAll(path), .. new byte[800]]);
-        Assert.Equal(before, SegmentDump.OffsetEntries(_disk.Files, path));
+        var frames = SegmentDump.Frames(_disk.Files, path).ToList();
+
+        Assert.Equal([16, null, 48, 50], frames.Select(frame => frame?.To.Value));
+        using var segment = _disk.Files.Open(_disk.PathOf(0), LogFileMode.ReadExisting);
+        Assert.Equal([new(new(3), new(4))], frames.OfType<Frame>().SelectMany(frame => SegmentDump.Mismatches(segment, frame)));
     }
 }

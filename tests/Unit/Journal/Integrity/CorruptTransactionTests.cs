@@ -2,6 +2,8 @@ using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Format;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Keys;
 using ActorBroker.Journal.Segments;
@@ -41,8 +43,8 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void An_index_that_is_shortened_while_the_log_is_open_delays_reads_until_it_is_rebuilt()
     {
-        using var log = Filled(_disk, later: 20);
-        _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
+        using var log = Reopened(later: 20);
+        _disk.Truncate(_disk.PathOf(0, SegmentName.Aborts), 0);
 
         Assert.Null(AbortedAtStart(log));
         Assert.True(log.Damage.CanRebuild);
@@ -62,12 +64,10 @@ public sealed class CorruptTransactionTests
             scrubbed.Close(clean: true);
             if (moves) ReplaceWithCopy(scrubbed);
         }
-        using var log = _disk.OpenClean(Config);
+        using var log = _disk.Open(Config);
 
-        Assert.Null(AbortedAtStart(log));
-        log.ApplyRetention(TestBatch.Time);
         Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
-        Assert.Empty(_disk.Names(SegmentName.Reindexing));
+        Assert.False(log.Damage.IsStale);
     }
 
     [Fact]
@@ -80,21 +80,17 @@ public sealed class CorruptTransactionTests
             waiting.Scrub();
             waiting.ApplyRetention(TestBatch.Time);
         }
-        using var log = _disk.OpenClean(Config);
+        using var log = _disk.Open(Config);
         Assert.True(log.Damage.IsStale);
     }
 
     [Fact]
     public void A_reset_cancels_a_pending_rebuild()
     {
-        using (var scrubbed = WithoutIndex(Config))
-        {
-            scrubbed.Scrub();
-            scrubbed.Close(clean: true);
-        }
-        using var log = _disk.OpenClean(Config);
+        using var log = WithoutIndex(Config);
+        log.Scrub();
         log.ResetTo(new(100), TestBatch.Time);
-        Assert.Empty(_disk.Names(SegmentName.Reindexing));
+        Assert.False(log.Damage.IsStale);
     }
 
     [Fact]
@@ -102,7 +98,7 @@ public sealed class CorruptTransactionTests
     {
         using var log = WithoutIndex(Config);
         log.Scrub();
-        _disk.Files.Fault = path => path.EndsWith(SegmentName.Reindexing, StringComparison.Ordinal) ? new IOException("Full", 28) : null;
+        _disk.Files.FreeBytes = 0;
         log.Close(clean: true);
         Assert.True(log.IsClosed);
     }
@@ -110,13 +106,16 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_shortened_index_is_found_although_an_earlier_segment_is_corrupt()
     {
-        using var log = Filled(_disk, later: 30);
-        log.Append(Record(2));
-        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
-        var index = _disk.PathOf(log.Segments.Active.BaseOffset.Value, SegmentName.TransactionIndex);
-        log.AppendMany(20);
-        log.Flush();
-        log.HighWatermark = log.LogEndOffset;
+        string index;
+        using (var filled = Filled(_disk, later: 30))
+        {
+            filled.Append(Record(2));
+            filled.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+            index = _disk.PathOf(filled.Segments.Active.BaseOffset.Value, SegmentName.Aborts);
+            filled.AppendMany(20);
+            filled.Close(clean: true);
+        }
+        using var log = _disk.Open(Config);
         var intact = _disk.Files.ReadAll(index);
         CorruptEndOfFirstSegment();
         _disk.Truncate(index, 0);
@@ -130,15 +129,15 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_shortened_index_of_a_corrupt_segment_is_still_distrusted_after_a_restart()
     {
-        using (var scrubbed = Filled(_disk, later: 20))
+        using (var scrubbed = Reopened(later: 20))
         {
             CorruptEndOfFirstSegment();
             scrubbed.Scrub();
-            _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
+            _disk.Truncate(_disk.PathOf(0, SegmentName.Aborts), 0);
             scrubbed.Scrub();
             scrubbed.Close(clean: true);
         }
-        using var log = _disk.OpenClean(Config);
+        using var log = _disk.Open(Config);
         Assert.Null(AbortedAtStart(log));
     }
 
@@ -146,14 +145,14 @@ public sealed class CorruptTransactionTests
     public void The_hole_that_a_later_entry_leaves_in_a_shortened_index_is_detected_after_a_restart()
     {
         using (var filled = Filled(_disk, later: 0)) filled.Close(clean: true);
-        using (var shortened = _disk.OpenClean(Config))
+        using (var shortened = _disk.Open(Config))
         {
-            _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
+            _disk.Truncate(_disk.PathOf(0, SegmentName.Aborts), 0);
             shortened.Append(Record(2));
             shortened.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
             shortened.Close(clean: true);
         }
-        using var log = _disk.OpenClean(Config);
+        using var log = _disk.Open(Config);
 
         Assert.Null(AbortedAtStart(log));
         Assert.True(log.Damage.CanRebuild);
@@ -165,14 +164,14 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_truncation_discards_a_shortened_index_which_is_rebuilt_even_after_a_restart()
     {
-        using (var truncated = Filled(_disk, later: 20))
+        using (var truncated = Reopened(later: 20))
         {
-            _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
+            _disk.Truncate(_disk.PathOf(0, SegmentName.Aborts), 0);
             Assert.Equal(5, truncated.TruncateTo(new(5), TestBatch.Time).Value);
             Assert.Null(AbortedAtStart(truncated));
             truncated.Close(clean: true);
         }
-        using var log = _disk.OpenClean(Config);
+        using var log = _disk.Open(Config);
         log.ApplyRetention(TestBatch.Time);
         Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
     }
@@ -180,10 +179,10 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_shortened_index_does_not_prevent_accepting_the_loss_of_a_batch()
     {
-        using var log = Filled(_disk, later: 20);
+        using var log = Reopened(later: 20);
         CorruptEndOfFirstSegment();
         log.Scrub();
-        _disk.Truncate(_disk.PathOf(0, SegmentName.TransactionIndex), 0);
+        _disk.Truncate(_disk.PathOf(0, SegmentName.Aborts), 0);
 
         EmptyBatches.ReplaceDamage(log, TestBatch.Time);
 
@@ -228,8 +227,8 @@ public sealed class CorruptTransactionTests
     public void An_unreadable_index_is_found_even_if_its_transactions_have_no_records_left()
     {
         using (var filled = Filled(_disk, later: 20)) filled.Close(clean: true);
-        _disk.Files.MakeUnreadable(_disk.PathOf(0, SegmentName.TransactionIndex), 0..1);
-        using var log = _disk.OpenClean(Config);
+        _disk.Files.MakeUnreadable(_disk.PathOf(0, SegmentName.Aborts), 0..1);
+        using var log = _disk.Open(Config);
         log.AdvanceLogStart(new(1), TestBatch.Time);
         log.HighWatermark = log.LogEndOffset;
         Assert.True(log.Scrub().HasFoundWrongIndex);
@@ -259,11 +258,11 @@ public sealed class CorruptTransactionTests
     {
         Filled(_disk, later: 0).Close(clean: true);
         var intact = _disk.Files.ReadAll(_disk.PathOf(0));
-        _disk.Files.DeleteFile(_disk.PathOf(4, SegmentName.ProducerSnapshot));
+        _disk.Files.DeleteFile(_disk.PathOf(4, SegmentName.Producers));
         for (var bit = BitOfAbortMarker - 32; bit < BitOfAbortMarker + 64; bit++)
         {
             _disk.Files.FlipBit(_disk.PathOf(0), bit);
-            using (var log = _disk.OpenClean(Config)) Assert.Equal([(1, 2)], log.Corrupt());
+            using (var log = _disk.Open(Config)) Assert.Equal([(1, 2)], log.Corrupt());
             _disk.Files.WriteAll(_disk.PathOf(0), intact);
         }
     }
@@ -287,11 +286,11 @@ public sealed class CorruptTransactionTests
             filled.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
             filled.Close(clean: true);
         }
-        var path = _disk.PathOf(0, SegmentName.TransactionIndex);
+        var path = _disk.PathOf(0, SegmentName.Aborts);
         var intact = _disk.Files.ReadAll(path);
-        const int FirstOffsetOfSecondEntry = 34 + 17;
+        const int FirstOffsetOfSecondEntry = AbortFile.EntryBytes + Envelope.HeaderBytes + 15;
+        using var log = _disk.Open(Config);
         _disk.Files.FlipBit(path, (8 * FirstOffsetOfSecondEntry) + 2);
-        using var log = _disk.OpenClean(Config);
         log.HighWatermark = log.LogEndOffset;
 
         Assert.True(log.Scrub().HasFoundWrongIndex);
@@ -309,10 +308,10 @@ public sealed class CorruptTransactionTests
             filled.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
             filled.Close(clean: true);
         }
-        using var log = _disk.OpenClean(Config with { CleanupCompact = true });
+        using var log = _disk.Open(Config with { CleanupCompact = true });
         log.HighWatermark = log.LogEndOffset;
-        const int FirstOffsetOfFirstEntry = 17;
-        var index = _disk.PathOf(log.Segments.Active.BaseOffset.Value, SegmentName.TransactionIndex);
+        const int FirstOffsetOfFirstEntry = Envelope.HeaderBytes + 15;
+        var index = _disk.PathOf(log.Segments.Active.BaseOffset.Value, SegmentName.Aborts);
         _disk.Files.FlipBit(index, (8 * FirstOffsetOfFirstEntry) + 5); // Offset 34 becomes 2.
 
         Assert.Throws<LogStorageException>(() => log.Compact());
@@ -322,11 +321,9 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void An_entry_whose_last_stable_offset_would_hide_later_entries_is_found()
     {
-        Filled(_disk, later: 0).Close(clean: true);
-        const int LastStableOffsetOfFirstEntry = 33;
-        _disk.Files.FlipBit(_disk.PathOf(0, SegmentName.TransactionIndex), (8 * LastStableOffsetOfFirstEntry) + 6);
-        using var log = _disk.OpenClean(Config);
-        log.HighWatermark = log.LogEndOffset;
+        using var log = Reopened(later: 0);
+        const int LastStableOffsetOfFirstEntry = Envelope.HeaderBytes + 31;
+        _disk.Files.FlipBit(_disk.PathOf(0, SegmentName.Aborts), (8 * LastStableOffsetOfFirstEntry) + 6);
         Assert.True(log.Scrub().HasFoundWrongIndex);
     }
 
@@ -340,8 +337,8 @@ public sealed class CorruptTransactionTests
             filled.AppendMany(2);
             filled.Close(clean: true);
         }
-        _disk.Files.DeleteFile(_disk.PathOf(1));
-        using var log = _disk.OpenClean(Config);
+        foreach (var suffix in SegmentName.OfSegment) _disk.Files.DeleteFile(_disk.PathOf(1, suffix));
+        using var log = _disk.Open(Config);
         log.Scrub();
         Assert.Null(AbortedAtStart(log));
     }
@@ -361,8 +358,8 @@ public sealed class CorruptTransactionTests
             filled.Append(numbered.Build());
             filled.Close(clean: true);
         }
-        _disk.Files.DeleteFile(_disk.PathOf(3));
-        using var log = _disk.OpenClean(config);
+        foreach (var suffix in SegmentName.OfSegment) _disk.Files.DeleteFile(_disk.PathOf(3, suffix));
+        using var log = _disk.Open(config);
         log.Scrub();
         Assert.Null(log.ReadKey(CommittedOfKey with { MaxBytes = 1 }, log.LogEndOffset));
     }
@@ -388,17 +385,17 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
-    public void A_crash_while_the_index_is_rebuilt_leaves_it_stale()
+    public void A_crash_while_the_index_is_rebuilt_does_not_lose_its_entries()
     {
         using (var log = WithoutIndex(Config))
         {
             log.Scrub();
-            _disk.Files.FailWrite = path => path.EndsWith(SegmentName.TransactionIndex, StringComparison.Ordinal);
+            _disk.Files.FailWrite = path => path.EndsWith(SegmentName.Aborts, StringComparison.Ordinal);
             Assert.Throws<LogStorageException>(() => log.ApplyRetention(TestBatch.Time));
             _disk.Files.FailWrite = null;
         }
-        using var reopened = _disk.OpenClean(Config);
-        Assert.True(reopened.Damage.CanRebuild);
+        using var reopened = _disk.Open(Config);
+        Assert.Equal(Producer, Assert.Single(AbortedAtStart(reopened)!));
     }
 
     [Fact]
@@ -444,10 +441,20 @@ public sealed class CorruptTransactionTests
 
     private PartitionLog WithoutIndex(LogConfig config)
     {
-        var filled = Filled(_disk, later: 20);
-        filled.Close(clean: true);
-        _disk.Files.DeleteFile(_disk.PathOf(0, SegmentName.TransactionIndex));
-        return _disk.Open(config, new(IsClean: true, filled.LogEndOffset, Offset.Zero, filled.LogEndOffset));
+        Filled(_disk, later: 20).Close(clean: true);
+        var log = _disk.Open(config);
+        log.HighWatermark = log.LogEndOffset;
+        _disk.Truncate(_disk.PathOf(0, SegmentName.Aborts), 0);
+        return log;
+    }
+
+    /// <summary>Returns a log that must read its aborted transactions from the disk.</summary>
+    private PartitionLog Reopened(int later)
+    {
+        Filled(_disk, later).Close(clean: true);
+        var log = _disk.Open(Config);
+        log.HighWatermark = log.LogEndOffset;
+        return log;
     }
 
     private static PartitionLog Filled(TestDisk disk, int later)

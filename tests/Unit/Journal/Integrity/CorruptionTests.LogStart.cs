@@ -1,8 +1,8 @@
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -25,7 +25,7 @@ public sealed partial class CorruptionTests
 
     /// <summary>Seed 645894570 made this change, which no CRC detects and nothing repairs.</summary>
     [Fact]
-    public void A_deleted_batch_whose_offset_has_changed_to_the_log_start_is_skipped_after_verification()
+    public void A_deleted_batch_whose_offset_has_changed_to_the_log_start_is_skipped()
     {
         using var log = _disk.Open();
         for (var i = 0; i < 8; i++) log.Append(TestBatch.Of(1), epoch: i / 4);
@@ -35,8 +35,6 @@ public sealed partial class CorruptionTests
 
         _disk.Files.FlipBit(_disk.PathOf(0), (8 * (BatchBytes + RecordBatchHeader.LengthAt - 1)) + 2);
 
-        using (var doubtful = log.Read(5)) Assert.False(doubtful.IsTrusted());
-        log.Verify(new(5), BatchBytes);
         Assert.Equal(live, log.ReadAll());
     }
 
@@ -49,7 +47,7 @@ public sealed partial class CorruptionTests
             filled.AdvanceLogStart(new(5), TestBatch.Time);
         }
         _disk.Files.FlipBit(_disk.PathOf(0), 8 * (BatchBytes + RecordBatchHeader.MagicAt));
-        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { LogStartOffset = new(5) });
+        using var log = _disk.Open(Flushed, new LogCheckpoint { LogStart = new(5) });
         log.ApplyRetention(TestBatch.Time);
         Assert.Empty(log.Corrupt());
         Assert.False(log.Damage.IsStale);
@@ -73,7 +71,7 @@ public sealed partial class CorruptionTests
     [Theory]
     [InlineData(0)]
     [InlineData(10)]
-    public void A_missing_first_segment_is_damage_although_the_file_of_the_epochs_is_lost_too(long start)
+    public void A_missing_first_segment_is_damage_although_the_manifest_is_lost_too(long start)
     {
         using (var filled = Filled(35))
         {
@@ -81,7 +79,7 @@ public sealed partial class CorruptionTests
             filled.AdvanceLogStart(new(start), TestBatch.Time);
         }
         _disk.Files.DeleteFile(_disk.PathOf(start));
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.DeleteManifest();
         using var log = _disk.Open(Flushed);
         Assert.Equal([(start, start + 10)], log.Corrupt());
     }
@@ -94,7 +92,7 @@ public sealed partial class CorruptionTests
     {
         Filled(35).Dispose();
         _disk.Files.DeleteFile(_disk.PathOf(0));
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.DeleteManifest();
         using (var rebuilt = _disk.Open(Flushed))
         {
             Append(rebuilt, 1);
@@ -113,7 +111,7 @@ public sealed partial class CorruptionTests
     {
         Filled(35).Dispose();
         _disk.Files.DeleteFile(_disk.PathOf(0));
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.DeleteManifest();
         using (var rebuilt = _disk.Open(Flushed))
         {
             Append(rebuilt, 1);
@@ -131,7 +129,7 @@ public sealed partial class CorruptionTests
     {
         Filled(8).Dispose();
         _disk.Files.FlipBit(_disk.PathOf(0), 8 * 70);
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.DeleteManifest();
         using (var rebuilt = _disk.Open(Flushed)) Append(rebuilt, 1);
         _disk.Files.DeleteFile(_disk.PathOf(0));
 
@@ -141,19 +139,7 @@ public sealed partial class CorruptionTests
     }
 
     [Fact]
-    public void Segments_that_an_earlier_release_has_deleted_by_retention_are_not_missing()
-    {
-        Filled(35).Close(clean: true);
-        foreach (var suffix in (string[])[SegmentName.Log, SegmentName.OffsetIndex, SegmentName.TimeIndex])
-            _disk.Files.DeleteFile(_disk.PathOf(0, suffix));
-        _disk.Files.WriteAll(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName), "0\n2\n2 10\n3 12\n"u8.ToArray());
-        using var log = _disk.OpenClean(Flushed);
-        Assert.Empty(log.Corrupt());
-        Assert.Equal(10, log.LogStartOffset.Value);
-    }
-
-    [Fact]
-    public void Records_that_return_because_the_log_start_checkpoint_is_lost_get_their_epochs_again()
+    public void Records_that_return_because_all_records_of_the_log_start_are_lost_get_their_epochs_again()
     {
         using (var filled = Filled(25))
         {
@@ -161,16 +147,22 @@ public sealed partial class CorruptionTests
             filled.AdvanceLogStart(new(9), TestBatch.Time);
             filled.Close(clean: true);
         }
-        using var log = _disk.OpenClean(Flushed);
+        _disk.DeleteManifest();
+        using var log = _disk.Open(Flushed);
         Assert.Equal(0, log.LogStartOffset.Value);
         for (var offset = 0; offset < 25; offset++) Assert.Equal(offset / 4, log.Epochs.At(new(offset)).Value);
     }
 
     [Fact]
-    public void A_checkpoint_alone_does_not_raise_the_log_start()
+    public void The_checkpoint_keeps_the_log_start_if_the_manifest_is_lost()
     {
-        Filled(25).Close(clean: true);
-        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { LogStartOffset = new(17) });
-        Assert.Equal(0, log.LogStartOffset.Value);
+        var filled = Filled(25);
+        filled.AdvanceLogStart(new(17), TestBatch.Time);
+        filled.Close(clean: true);
+        _disk.DeleteManifest();
+
+        using var log = _disk.Open(Flushed, filled.Checkpoint);
+
+        Assert.Equal(17, log.LogStartOffset.Value);
     }
 }

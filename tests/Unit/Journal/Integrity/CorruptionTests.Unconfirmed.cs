@@ -1,7 +1,7 @@
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
 
@@ -15,34 +15,33 @@ public sealed partial class CorruptionTests
     [Theory]
     [InlineData(false, 3)]
     [InlineData(true, 2)]
-    public void The_last_batch_before_a_lost_tail_is_committed_unless_it_begins_an_unconfirmed_epoch(bool isRaised, long highWatermark)
+    public void The_last_batch_before_a_lost_tail_is_kept_unless_its_epoch_is_corrupt(bool isRaised, long end)
     {
         using (var filled = _disk.Open()) filled.AppendMany(5);
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
         if (isRaised) _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((2 * BatchBytes) + RecordBatchHeader.MagicAt - 1)); // Epoch 0 becomes 1.
         Overwrite(batch: 3, count: 2);
 
-        using var log = _disk.Open(new(), CheckpointedOffsets.None with { HighWatermark = new(5) });
+        using var log = _disk.Open(new(), new LogCheckpoint { HighWatermark = new(5) });
 
-        Assert.Equal((3, highWatermark), (log.LogEndOffset.Value, log.HighWatermark.Value));
+        Assert.Equal((end, end), (log.LogEndOffset.Value, log.HighWatermark.Value));
         Assert.Equal(5, log.Damage.LostTail?.Committed.Value);
     }
 
     /// <summary>Found by simulation seed 354624666: the batch stayed at the wrong offset, and the range before it could not be
     /// repaired.</summary>
     [Theory]
-    [InlineData(false, 4)]
-    [InlineData(true, 6)]
-    public void A_batch_with_a_lowered_offset_directly_after_corrupt_bytes_is_corrupt_too(bool isNextBatchUnconfirmed, long corruptEnd)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_batch_with_a_lowered_offset_directly_after_corrupt_bytes_is_corrupt_too(bool isAnotherCorrupt)
     {
         Filled(9).Dispose();
         Overwrite(batch: 0, count: 3);
         _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((3 * BatchBytes) + sizeof(long) - 1)); // Offset 3 becomes 2.
-        if (isNextBatchUnconfirmed) Overwrite(batch: 5, count: 1);
+        if (isAnotherCorrupt) Overwrite(batch: 5, count: 1);
 
         using var log = _disk.Open(Flushed);
 
-        Assert.Equal([(0, corruptEnd)], log.Corrupt());
+        Assert.Equal(isAnotherCorrupt ? [(0, 4), (5, 6)] : [(0, 4)], log.Corrupt());
         Assert.Equal(9, log.LogEndOffset.Value);
     }
 

@@ -1,9 +1,9 @@
 using System.Text;
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -16,7 +16,7 @@ namespace ActorBroker.Tests.Unit.Journal.Integrity;
 public sealed partial class CorruptionTests
 {
     private static readonly int BatchBytes = TestBatch.Of(1).Length;
-    private static readonly LogConfig Flushed = new() { SegmentBytes = 10 * BatchBytes, FlushMessages = 1, IndexIntervalBytes = 200 };
+    private static readonly LogConfig Flushed = new() { SegmentBytes = 10 * BatchBytes, FlushMessages = 1 };
 
     private readonly TestDisk _disk = new();
 
@@ -39,16 +39,16 @@ public sealed partial class CorruptionTests
     {
         using var leader = Filled(10, new TestDisk());
         var kept = leader.ReadAll().Where((_, offset) => offset is not (3 or 4)).SelectMany(batch => batch).ToArray();
-        using var log = _disk.Open(Flushed with { CleanupCompact = true, IndexIntervalBytes = 1 });
+        using var log = _disk.Open(Flushed with { CleanupCompact = true });
         Assert.True(log.TryStageFromLeader(kept, TestBatch.Time));
         log.WriteStaged(TestBatch.Time);
         _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((3 * BatchBytes) + 70));
-        log.Verify(new(5), bytes: 1);
-        Assert.Equal([(5, 6)], log.Corrupt());
+        log.Verify(new(5));
+        Assert.Equal([(3, 6)], log.Corrupt());
 
         Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => log.Read(3)).Failure);
 
-        log.Verify(new(3), bytes: 1);
+        log.Verify(new(3));
         Assert.Equal([(3, 6)], log.Corrupt());
     }
 
@@ -57,6 +57,8 @@ public sealed partial class CorruptionTests
     {
         using (var filled = Filled(22)) Append(filled, 3);
         _disk.Files.FlipBit(_disk.PathOf(20), 8 * ((2 * BatchBytes) + 70));
+        _disk.Reboot();
+
         using var log = _disk.Open(Flushed);
         Assert.Empty(log.Corrupt());
         Assert.Null(log.Damage.LostTail);
@@ -69,11 +71,12 @@ public sealed partial class CorruptionTests
     public void Corruption_between_committed_records_that_were_not_flushed_keeps_the_records_after_it(bool isUnreadable)
     {
         using (var filled = _disk.Open()) filled.AppendMany(200);
+        _disk.Reboot();
         var position = (100 * BatchBytes) + 70;
         if (isUnreadable) _disk.Files.MakeUnreadable(_disk.PathOf(0), position..(position + 1));
         else _disk.Files.FlipBit(_disk.PathOf(0), 8 * position);
 
-        using var log = _disk.Open(checkpoint: CheckpointedOffsets.None with { HighWatermark = new(200) });
+        using var log = _disk.Open(new() { IsReplicated = isUnreadable }, new LogCheckpoint { HighWatermark = new(200) });
 
         Assert.Equal(200, log.LogEndOffset.Value);
         Assert.True(log.Damage.Contains(new(100)));
@@ -85,7 +88,7 @@ public sealed partial class CorruptionTests
     {
         using (var filled = _disk.Open()) filled.AppendMany(200);
         _disk.Files.MakeUnreadable(_disk.PathOf(0), (199 * BatchBytes)..(200 * BatchBytes));
-        var committed = CheckpointedOffsets.None with { HighWatermark = new(200) };
+        var committed = new LogCheckpoint { HighWatermark = new(200) };
         var failure = Assert.Throws<LogStorageException>(() => _disk.Open(checkpoint: committed));
         Assert.Contains("Failed to read", failure.Message, StringComparison.Ordinal);
 
@@ -97,17 +100,19 @@ public sealed partial class CorruptionTests
     [Theory]
     [InlineData(0, 20)]
     [InlineData(30, 8192)]
-    public void A_write_that_a_power_cut_has_lost_ends_the_log_even_below_the_high_watermark(int within, int length)
+    public void A_write_that_a_power_cut_has_lost_is_repaired_if_it_was_committed(int within, int length)
     {
         using (var filled = _disk.Open()) filled.AppendMany(300);
         var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
         bytes.AsSpan((100 * BatchBytes) + within, length).Clear();
         _disk.Files.WriteAll(_disk.PathOf(0), bytes);
 
-        using var log = _disk.Open(checkpoint: CheckpointedOffsets.None with { HighWatermark = new(300) });
+        _disk.Reboot();
 
-        Assert.Empty(log.Corrupt());
-        Assert.Equal(new LostTail(new(100), new(100), new(300)), log.Damage.LostTail);
+        using var log = _disk.Open(checkpoint: new LogCheckpoint { HighWatermark = new(300) });
+
+        Assert.Equal([(100, 101 + ((within + length - 1) / BatchBytes))], log.Corrupt());
+        Assert.Equal(300, log.LogEndOffset.Value);
     }
 
     [Theory]
@@ -144,7 +149,7 @@ public sealed partial class CorruptionTests
             filled.AppendMany(350);
             filled.Close(clean: true);
         }
-        using var log = _disk.OpenClean(config);
+        using var log = _disk.Open(config);
         _disk.Files.MakeUnreadable(_disk.PathOf(0), 0..1);
         _disk.Files.MakeUnreadable(_disk.PathOf(200), 0..1);
 
@@ -158,7 +163,7 @@ public sealed partial class CorruptionTests
 
     [Theory]
     [InlineData(true, true, 300)]
-    [InlineData(true, false, 100)]
+    [InlineData(true, false, 300)]
     [InlineData(false, true, 100)]
     public void A_replica_whose_process_has_crashed_keeps_all_intact_batches(bool isSameBoot, bool isReplicated, long end)
     {
@@ -167,7 +172,9 @@ public sealed partial class CorruptionTests
         bytes.AsSpan(100 * BatchBytes, 8192).Clear();
         _disk.Files.WriteAll(_disk.PathOf(0), bytes);
 
-        using var log = _disk.Open(new() { IsReplicated = isReplicated }, CheckpointedOffsets.None with { IsSameBoot = isSameBoot });
+        if (!isSameBoot) _disk.Reboot();
+
+        using var log = _disk.Open(new() { IsReplicated = isReplicated });
 
         Assert.Equal(end, log.LogEndOffset.Value);
     }
@@ -192,34 +199,24 @@ public sealed partial class CorruptionTests
     public void No_flipped_bit_gives_a_folder_the_id_of_another_topic()
     {
         Filled(1).Dispose();
-        var path = Path.Combine(TestDisk.Folder, PartitionMetadata.FileName);
+        _disk.Files.DeleteFile(_disk.ManifestPath(2));
+        var path = _disk.ManifestPath(1);
         for (var bit = 0; bit < 8 * _disk.Files.ReadAll(path).Length; bit++)
         {
             _disk.Files.FlipBit(path, bit);
-            Assert.Contains(PartitionMetadata.Read(_disk.Files, TestDisk.Folder), (TopicId[])[TestDisk.Id, TopicId.None]);
+            Assert.Contains(ManifestFile.TopicOf(_disk.Files, TestDisk.Folder, TestDisk.Orders), (TopicId[])[TestDisk.Id, TopicId.None]);
             _disk.Files.FlipBit(path, bit);
         }
     }
 
     [Fact]
-    public void A_topic_id_of_an_earlier_release_gets_its_checksum()
-    {
-        Filled(1).Dispose();
-        var path = Path.Combine(TestDisk.Folder, PartitionMetadata.FileName);
-        var checksummed = _disk.Files.ReadAll(path);
-        _disk.Files.WriteAll(path, Encoding.UTF8.GetBytes($"version: 0\ntopic_id: {TestDisk.Id}\n"));
-        _disk.Open().Dispose();
-        Assert.Equal(checksummed, _disk.Files.ReadAll(path));
-    }
-
-    [Fact]
-    public void Without_the_file_of_the_epochs_a_wrong_epoch_at_the_end_of_a_segment_does_not_cost_the_next_segment()
+    public void Without_the_manifest_a_wrong_epoch_at_the_end_of_a_segment_does_not_cost_the_next_segment()
     {
         Filled(25).Dispose();
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.DeleteManifest();
         _disk.Files.FlipBit(_disk.PathOf(10), 8 * ((9 * BatchBytes) + RecordBatchHeader.LeaderEpochAt));
 
-        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { RecoveryPoint = new(25) });
+        using var log = _disk.Open(Flushed, new LogCheckpoint { Flushed = new(25) });
 
         Assert.Equal(25, log.LogEndOffset.Value);
         log.Scrub();
@@ -227,15 +224,17 @@ public sealed partial class CorruptionTests
     }
 
     [Fact]
-    public void Maintenance_writes_a_lost_file_of_the_epochs_again()
+    public void A_lost_manifest_is_written_again()
     {
-        Filled(12).Dispose();
-        var path = Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName);
-        var intact = _disk.Files.ReadAll(path);
-        _disk.Files.DeleteFile(path);
+        var filled = Filled(12);
+        filled.Dispose();
+        _disk.DeleteManifest();
+
         using var log = _disk.Open(Flushed);
-        log.ApplyRetention(TestBatch.Time);
-        Assert.Equal(intact, _disk.Files.ReadAll(path));
+
+        var manifest = new ManifestFile(_disk.Place).Read()!;
+        Assert.Equal(filled.Epochs.Entries.ToArray(), manifest.Epochs.Entries.ToArray());
+        Assert.Equal([0, 10], manifest.Segments.Select(segment => segment.Id.BaseOffset.Value));
     }
 
     [Fact]
@@ -244,7 +243,7 @@ public sealed partial class CorruptionTests
         using (var filled = _disk.Open()) filled.AppendMany(20);
         _disk.Truncate(_disk.PathOf(0), BatchBytes + 10);
         _disk.Files.FlipBit(_disk.PathOf(0), (8 * (RecordBatchHeader.LengthAt - 1)) + 1);
-        using var log = _disk.Open(checkpoint: CheckpointedOffsets.None with { HighWatermark = new(20) });
+        using var log = _disk.Open(checkpoint: new LogCheckpoint { HighWatermark = new(20) });
         Assert.Equal(0, log.LogEndOffset.Value);
     }
 
@@ -253,7 +252,7 @@ public sealed partial class CorruptionTests
     {
         Filled(25).Close(clean: true);
         _disk.Files.DeleteFile(_disk.PathOf(20));
-        using (var first = _disk.OpenClean(Flushed))
+        using (var first = _disk.Open(Flushed))
         {
             Assert.Equal(new LostTail(new(20), new(25), new(20)), first.Damage.LostTail);
             first.Close(clean: true);
@@ -269,29 +268,28 @@ public sealed partial class CorruptionTests
     }
 
     [Fact]
-    public void Without_the_file_of_the_epochs_a_lowered_epoch_at_the_start_of_a_segment_does_not_erase_the_earlier_epochs()
+    public void Without_the_manifest_a_lowered_epoch_at_the_start_of_a_segment_does_not_erase_the_earlier_epochs()
     {
         Filled(35).Dispose();
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.DeleteManifest();
         _disk.Files.FlipBit(_disk.PathOf(20), (8 * (RecordBatchHeader.MagicAt - 1)) + 2); // Epoch 5 becomes 1.
 
-        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { RecoveryPoint = new(35) });
+        using var log = _disk.Open(Flushed, new LogCheckpoint { Flushed = new(35) });
 
         Assert.Equal(4, log.Epochs.At(new(19)).Value);
         log.Scrub();
         Assert.Equal([(20, 21)], log.Corrupt());
     }
 
-    [Theory]
-    [InlineData(3, 4)]
-    [InlineData(4, 5)]
-    public void Without_the_file_of_the_epochs_the_last_batch_is_dropped_only_if_its_epoch_is_impossible(int leaderEpoch, long end)
+    [Fact]
+    public void A_last_batch_without_a_frame_is_dropped_if_the_manifest_lacks_its_epoch()
     {
         using (var filled = _disk.Open()) filled.AppendMany(5);
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
         _disk.Files.FlipBit(_disk.PathOf(0), (8 * ((4 * BatchBytes) + RecordBatchHeader.MagicAt - 1)) + 2); // Epoch 0 becomes 4.
-        using var log = _disk.Open(new() { HighestEpoch = new(leaderEpoch) });
-        Assert.Equal(end, log.LogEndOffset.Value);
+
+        using var log = _disk.Open();
+
+        Assert.Equal(4, log.LogEndOffset.Value);
     }
 
     [Fact]
@@ -307,7 +305,7 @@ public sealed partial class CorruptionTests
             filled.Append(outer.Build());
         }
         _disk.Truncate(_disk.PathOf(0), 12 * BatchBytes);
-        using var log = _disk.Open(new() { IsReplicated = true }, CheckpointedOffsets.None with { IsSameBoot = true });
+        using var log = _disk.Open(new() { IsReplicated = true }, default);
         Assert.Equal(5, log.LogEndOffset.Value);
     }
 
@@ -316,21 +314,23 @@ public sealed partial class CorruptionTests
     {
         using (var filled = _disk.Open()) filled.AppendMany(20);
         _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((5 * BatchBytes) + RecordBatchHeader.LengthAt + 1));
-        using var log = _disk.Open(new() { IsReplicated = true }, CheckpointedOffsets.None with { IsSameBoot = true });
+        using var log = _disk.Open(new() { IsReplicated = true }, default);
         Assert.Equal([(5, 6)], log.Corrupt());
         Assert.Equal(20, log.LogEndOffset.Value);
     }
 
     [Theory]
-    [InlineData(11, 11)] // The offset becomes 10, so the read would skip the batch.
-    [InlineData(14, 15)] // The offset becomes 15, so the read would return the wrong batch.
-    public void A_read_that_meets_a_changed_offset_is_not_trusted(int changed, long from)
+    [InlineData(11)] // The offset becomes 10, so a read would skip the batch.
+    [InlineData(14)] // The offset becomes 15, so a read from there would return the wrong batch.
+    public void A_read_never_returns_a_batch_whose_offset_has_changed(int changed)
     {
         using var log = Filled(25);
-        log.Verify(new(10), 10 * BatchBytes);
+        var intact = log.ReadAll();
         _disk.Files.FlipBit(_disk.PathOf(10), 8 * (((changed - 10) * BatchBytes) + RecordBatchHeader.LengthAt - 1));
-        using var range = log.Read(from);
-        Assert.False(range.IsTrusted());
+
+        Assert.Equal(intact[changed + 1], log.Read(changed + 1, maxBytes: 1).ToArray());
+        Assert.Throws<LogStorageException>(() => log.Read(changed));
+        Assert.Equal(changed, log.Read(10).EndOffset.Value);
     }
 
     [Fact]
@@ -348,21 +348,6 @@ public sealed partial class CorruptionTests
     }
 
     [Fact]
-    public void No_flipped_bit_in_the_file_of_the_epochs_changes_them()
-    {
-        var filled = Filled(12);
-        filled.Close(clean: true);
-        var path = Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName);
-        var intact = _disk.Files.ReadAll(path);
-        for (var bit = 0; bit < 8 * intact.Length; bit++)
-        {
-            _disk.Files.FlipBit(path, bit);
-            using (var log = _disk.OpenClean(Flushed)) Assert.Equal(filled.Epochs.Entries.ToArray(), log.Epochs.Entries.ToArray());
-            _disk.Files.WriteAll(path, intact);
-        }
-    }
-
-    [Fact]
     public void A_search_by_timestamp_does_not_step_over_missing_records()
     {
         using (var filled = _disk.Open(Flushed))
@@ -371,42 +356,41 @@ public sealed partial class CorruptionTests
             filled.Close(clean: true);
         }
         _disk.Files.DeleteFile(_disk.PathOf(10));
-        using var log = _disk.OpenClean(Flushed);
+        using var log = _disk.Open(Flushed);
         log.Scrub();
         Assert.Throws<LogStorageException>(() => log.OffsetForTimestamp(TestBatch.Time + 15));
         Assert.Equal(22, log.OffsetForTimestamp(TestBatch.Time + 22)?.Offset.Value);
     }
 
     [Fact]
-    public void A_follower_does_not_copy_a_last_batch_whose_offset_may_be_raised()
-    {
-        using var leader = Filled(4);
-        _disk.Files.FlipBit(_disk.PathOf(0), (8 * ((3 * BatchBytes) + RecordBatchHeader.LengthAt - 1)) + 3);
-        using var follower = new TestDisk().Open();
-        Assert.True(follower.TryStageFromLeader(_disk.Files.ReadAll(_disk.PathOf(0)), TestBatch.Time));
-        Assert.Equal(3, follower.NextOffset.Value);
-    }
-
-    [Fact]
     public void A_folder_that_is_older_than_its_checkpoints_is_compacted_from_its_start()
     {
         Filled(12).Close(clean: true);
-        var newer = new CheckpointedOffsets(IsClean: true, new(30), Offset.Zero, new(30)) { CleanedUpTo = new(20), RemovedBelow = new(20) };
+        var newer = new LogCheckpoint(Truncations: 0, new(30), new(30), Offset.Zero, RemovedBelow: new(20));
         using var log = _disk.Open(Flushed, newer);
         Assert.Equal(Offset.Zero, log.Compaction.CleanedUpTo);
         Assert.Equal(log.LogEndOffset, log.Compaction.RemovedBelow);
     }
 
-    [Fact]
-    public void Bytes_of_an_earlier_process_are_trusted_only_after_they_were_verified()
+    [Theory]
+    [InlineData(false, 0, false)]
+    [InlineData(false, 1001, true)]
+    [InlineData(true, 0, true)]
+    public void The_records_of_a_large_batch_are_verified_unless_this_process_has_just_written_them(
+        bool restarts, long ageMs, bool isVerified)
     {
-        Filled(25).Close(clean: true);
-        using var log = _disk.OpenClean(Flushed);
-        Append(log, 1);
-        Assert.True(log.Read(25).IsTrusted());
-        Assert.False(log.Read(10).IsTrusted());
-        log.Verify(new(10), 10 * BatchBytes);
-        Assert.True(log.Read(10).IsTrusted());
+        var log = _disk.Open();
+        log.AppendMany(3, valueBytes: 10_000);
+        if (restarts)
+        {
+            log.Close(clean: true);
+            log = _disk.Open();
+        }
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * 15_000);
+
+        log.TryRead(Offset.Zero, log.LogEndOffset, int.MaxValue, minOneBatch: true, out var range, nowMs: TestBatch.Time + ageMs);
+
+        Assert.Equal(isVerified ? 1 : 3, range.EndOffset.Value);
     }
 
     [Fact]
@@ -416,18 +400,21 @@ public sealed partial class CorruptionTests
         log.Read(10).Dispose(); // The file stays open, so only its reads fail.
         _disk.Files.Fault = path => path == _disk.PathOf(10) ? FaultyFileSystem.InputOutputError(path) : null;
         Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => log.Read(10)).Failure);
-        log.Verify(new(10), bytes: 1);
+        log.Verify(new(10));
         Assert.Equal([(10, 20)], log.Corrupt());
     }
 
     [Fact]
-    public void A_truncation_within_corrupt_offsets_ends_the_log_at_its_last_intact_batch()
+    public void A_truncation_within_corrupt_offsets_keeps_the_earlier_ones_for_a_repair()
     {
         using var log = Filled(25);
         _disk.Truncate(_disk.PathOf(10), 3 * BatchBytes);
         log.Scrub();
-        Assert.Equal(new Offset(13), log.TruncateTo(new(17), TestBatch.Time));
-        Assert.Empty(log.Corrupt());
+        Assert.Equal(new Offset(17), log.TruncateTo(new(17), TestBatch.Time));
+        Assert.Equal([(13, 17)], log.Corrupt());
+        using var intact = Filled(17, new TestDisk());
+        log.RepairFrom(intact);
+        Assert.Equal(intact.ReadAll(), log.ReadAll());
     }
 
     [Fact]
@@ -438,12 +425,12 @@ public sealed partial class CorruptionTests
             for (var i = 0; i < 35; i++) filled.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + (i < 10 ? 0 : 5000)));
             filled.Close(clean: true);
         }
-        _disk.Files.DeleteFile(_disk.PathOf(10));
-        using var log = _disk.OpenClean(Flushed with { RetentionMs = 1000, AgesByTimestampOnly = true });
+        foreach (var suffix in SegmentName.OfSegment) _disk.Files.DeleteFile(_disk.PathOf(10, suffix));
+        using var log = _disk.Open(Flushed with { RetentionMs = 1000, AgesByTimestampOnly = true });
         log.HighWatermark = log.LogEndOffset;
         log.Scrub();
         log.ApplyRetention(TestBatch.Time + 2000);
-        Assert.Equal(0, log.LogStartOffset.Value);
+        Assert.Equal(10, log.LogStartOffset.Value);
         log.ApplyRetention(TestBatch.Time + 7000);
         Assert.Equal(35, log.LogStartOffset.Value);
     }

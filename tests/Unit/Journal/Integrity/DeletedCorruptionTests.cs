@@ -1,5 +1,5 @@
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -97,6 +97,6 @@ public sealed class DeletedCorruptionTests
         Filled(_disk, batches).Dispose();
         foreach (var offset in corruptOffsets)
             _disk.Files.FlipBit(_disk.PathOf(0), 8 * (batches[..offset].Sum(batch => batch.Length) + RecordBatchHeader.SizeBytes + 2));
-        return _disk.Open(Config, CheckpointedOffsets.None with { LogStartOffset = LogStart });
+        return _disk.Open(Config, new LogCheckpoint { LogStart = LogStart });
     }
 }

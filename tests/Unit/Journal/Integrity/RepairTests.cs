@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -13,7 +14,7 @@ public sealed class RepairTests
     private const int Batches = 40;
 
     private static readonly int BatchBytes = TestBatch.Of(1).Length;
-    private static readonly LogConfig Config = new() { SegmentBytes = 10 * BatchBytes, FlushMessages = 1, IndexIntervalBytes = 200 };
+    private static readonly LogConfig Config = new() { SegmentBytes = 10 * BatchBytes, FlushMessages = 1 };
 
     private readonly TestDisk _disk = new();
     private readonly TestDisk _otherDisk = new();
@@ -37,8 +38,7 @@ public sealed class RepairTests
             for (var faults = random.Next(1, 4); faults > 0; faults--)
                 Damage(disks[i], random);
 
-        var isClean = random.Next(2) == 0;
-        var logs = disks.Select((disk, i) => isClean ? disk.OpenClean(configs[i]) : disk.Open(configs[i])).ToArray();
+        var logs = disks.Select((disk, i) => disk.Open(configs[i])).ToArray();
         foreach (var log in logs)
         {
             log.HighWatermark = log.LogEndOffset;
@@ -52,7 +52,7 @@ public sealed class RepairTests
         {
             logs[i].Dispose();
             disks[i].Files.CutPower(random);
-            using var log = disks[i].Open(configs[i], CheckpointedOffsets.None with { RecoveryPoint = new(Batches) });
+            using var log = disks[i].Open(configs[i], new LogCheckpoint { Flushed = new(Batches) });
             log.Scrub();
             Assert.Equal(lost, Enumerable.Range(0, Batches).Where(offset => log.Damage.Contains(new(offset))));
             foreach (var offset in Enumerable.Range(0, Batches).Except(lost))
@@ -84,7 +84,7 @@ public sealed class RepairTests
 
         log.Scrub();
 
-        Assert.Equal([(24, offset + 1)], log.Corrupt());
+        Assert.Equal(offset == 25 ? [(24, 26)] : [(24, 25), (26, 27)], log.Corrupt());
         log.RepairFrom(other);
         Assert.Equal(other.ReadAll(), log.ReadAll());
     }
@@ -177,7 +177,7 @@ public sealed class RepairTests
     public void A_log_that_has_diverged_is_no_source_even_if_the_start_of_the_next_epoch_was_lost_with_the_records()
     {
         Filled(_disk, Config).Dispose();
-        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.DeleteManifest();
         _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((6 * BatchBytes) + 70)); // This is the first batch of epoch 1.
         using var log = _disk.Open(Config);
         using var stale = _otherDisk.Open(Config);

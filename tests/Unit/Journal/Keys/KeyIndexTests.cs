@@ -2,6 +2,7 @@ using System.Text;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Keys;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -54,7 +55,7 @@ public sealed class KeyIndexTests
                     Assert.Equal(Keys.SelectMany(key => Events(before, key)), Keys.SelectMany(key => Events(after, key)));
                     break;
                 case 2:
-                    var checkpoint = CheckpointedOffsets.None with { RecoveryPoint = log.RecoveryPoint, HighWatermark = log.HighWatermark };
+                    var checkpoint = new LogCheckpoint { Flushed = log.RecoveryPoint, HighWatermark = log.HighWatermark };
                     log.Dispose();
                     disk.Files.CutPower(random);
                     log = disk.Open(config, checkpoint);
@@ -110,7 +111,7 @@ public sealed class KeyIndexTests
             Assert.Equal([145], log.LastSequences([KeyCondition.HashOf("7"u8)])!);
             log.Close(clean: true);
         }
-        using var again = _disk.OpenClean(Journal);
+        using var again = _disk.Open(Journal);
         var reads = 0;
         _disk.Files.WatchReads(path => reads += path.EndsWith(SegmentName.Log, StringComparison.Ordinal) ? 1 : 0);
         Assert.Equal([145], again.LastSequences([KeyCondition.HashOf("7"u8)])!);
@@ -156,7 +157,7 @@ public sealed class KeyIndexTests
             filled.Close(clean: true);
         }
         _disk.Files.MakeUnreadable(_disk.PathOf(0, SegmentName.KeyIndex), position..(position + 1));
-        using var log = _disk.OpenClean(Journal);
+        using var log = _disk.Open(Journal);
         Assert.Equal(3, Read(log, "a", 1).Count);
     }
 
@@ -217,7 +218,7 @@ public sealed class KeyIndexTests
             filled.Close(clean: true);
         }
         _disk.Files.DeleteFile(_disk.PathOf(missing));
-        using var log = _disk.OpenClean(config);
+        using var log = _disk.Open(config);
         Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
     }
 

@@ -180,7 +180,7 @@ public sealed class ProducerStatesTests
         Assert.Equal(5, Assert.Single(log.Producers.Describe()).TimestampMs);
         log.Close(clean);
 
-        using var reopened = disk.Open(config, CheckpointedOffsets.None with { IsClean = clean });
+        using var reopened = disk.Open(config, default);
         reopened.ApplyRetention(TestBatch.Time + 1000);
         Assert.True(reopened.Producers.Check(TestBatch.Header(batch)).IsDuplicate);
         reopened.ApplyRetention(TestBatch.Time + 1001);
@@ -202,7 +202,7 @@ public sealed class ProducerStatesTests
         log.Append(batch);
         log.Close(clean);
 
-        using var reopened = disk.Open(config, CheckpointedOffsets.None with { IsClean = clean }, nowMs: wrongMs);
+        using var reopened = disk.Open(config, default, nowMs: wrongMs);
         reopened.ApplyRetention(wrongMs, expiryMs: 0);
         reopened.ApplyRetention(wrongMs, expiryMs: TestBatch.Time);
 
@@ -272,7 +272,7 @@ public sealed class ProducerStatesTests
         log.Stage(staged, TestBatch.Header(staged), Epoch.Zero, nowMs: 0);
         log.Close(clean: true);
 
-        using var reopened = disk.Open(checkpoint: CheckpointedOffsets.None with { IsClean = true });
+        using var reopened = disk.Open(checkpoint: default);
         Assert.Equal(1, reopened.LogEndOffset.Value);
         Assert.True(reopened.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 0, 1))).MayAppend);
     }
@@ -290,7 +290,7 @@ public sealed class ProducerStatesTests
             // Recovery ignores a damaged snapshot.
             disk.Files.FlipBit(Path.Combine(TestDisk.Folder, disk.Names(".snapshot")[^1]), 100);
 
-            using var reopened = disk.Open(config, CheckpointedOffsets.None with { IsClean = clean });
+            using var reopened = disk.Open(config, default);
             Assert.True(reopened.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 0, 30))).MayAppend);
             Assert.Equal(29, reopened.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 0, 29))).Earlier.BaseOffset.Value);
             Assert.Equal(ErrorCode.OutOfOrderSequenceNumber,

@@ -59,7 +59,7 @@ public sealed class FailedFlushTests
     {
         using var log = _disk.Open();
         log.AppendMany(3);
-        FailOnce(SegmentName.OffsetIndex, InputOutputError);
+        FailOnce(SegmentName.Log, InputOutputError);
         Assert.Throws<LogStorageException>(() => log.Close(clean: true));
 
         log.Close(clean: true);
@@ -72,7 +72,7 @@ public sealed class FailedFlushTests
         using var log = _disk.Open();
         log.AppendMany(3);
         log.Flush();
-        FailOnce(LeaderEpochCache.FileName, InputOutputError);
+        FailOnce(_disk.ManifestPath(2), InputOutputError);
         Assert.Throws<LogStorageException>(() => log.AdvanceLogStart(new(2), TestBatch.Time));
 
         var retry = Assert.Throws<LogStorageException>(() => log.AdvanceLogStart(new(2), TestBatch.Time));

@@ -1,5 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -11,29 +12,30 @@ namespace ActorBroker.Tests.Unit.Journal.Recovery;
 public sealed class MissingFileTests
 {
     private const int Batches = 60;
-    private static readonly LogConfig Small = new() { SegmentBytes = 1500, IndexIntervalBytes = 100 };
+    private static readonly LogConfig Small = new() { SegmentBytes = 1500 };
 
     private readonly TestDisk _disk = new();
 
     [Fact]
-    public void Missing_indexes_are_rebuilt_while_the_log_is_open()
+    public void Missing_frames_are_rebuilt_while_the_log_is_open()
     {
-        var log = Filled();
-        log.Flush();
-        var entries = log.Segments.All.Select(segment => (segment.Offsets.Count, segment.Times.Count)).ToArray();
+        Filled().Close(clean: true);
+        var log = _disk.Open(Small);
+        var frames = _disk.Files.ReadAll(_disk.PathOf(0, SegmentName.Frames));
         log.ApplyRetention(TestBatch.Time);
         log.ApplyRetention(TestBatch.Time); // Closes idle files.
-        foreach (var name in _disk.Names("index")) _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, name));
+        _disk.DeleteAll(SegmentName.Frames);
 
         log.AppendMany(5);
         log.Flush();
+
         Assert.Equal(Batches + 5, log.ReadAll().Count);
         Assert.Equal(Batches + 5, Enumerable.Range(0, Batches + 5).Count(offset => log.Read(offset).FirstOffset.Value == offset));
         log.ApplyRetention(TestBatch.Time);
-        Assert.All(log.Segments.All, segment => Assert.False(segment.IndexesAreDamaged));
-        Assert.Equal(entries[0], (log.Segments.All[0].Offsets.Count, log.Segments.All[0].Times.Count));
+        Assert.All(log.Segments.All, segment => Assert.False(segment.Frames.IsDamaged));
+        Assert.Equal(frames[Frame.EntryBytes..], _disk.Files.ReadAll(_disk.PathOf(0, SegmentName.Frames))[Frame.EntryBytes..]);
         log.Close(clean: true);
-        Assert.Equal(Batches + 5, _disk.OpenClean(Small).ReadAll().Count);
+        Assert.Equal(Batches + 5, _disk.Open(Small).ReadAll().Count);
     }
 
     [Fact]
@@ -41,18 +43,16 @@ public sealed class MissingFileTests
     {
         for (var i = 0; i < 2; i++) // The snapshot of the first stop is within a segment.
         {
-            var filled = _disk.OpenClean(Small);
+            var filled = _disk.Open(Small);
             filled.AppendMany(Batches / 2);
             filled.Close(clean: true);
         }
         var errors = new Errors();
-        using (_disk.OpenClean(Small, errors)) Assert.Empty(errors.Messages);
+        using (_disk.Open(Small, errors)) Assert.Empty(errors.Messages);
         var (lost, next) = RemoveSecondSegment();
 
-        using var log = _disk.OpenClean(Small, errors);
+        using var log = _disk.Open(Small, errors);
         AssertLost(log, lost, next);
-        using var scrub = new LogScrub(log, new(log.LogStartOffset, log.LogEndOffset)) { ChecksOnlyEnds = true };
-        while (!scrub.IsDone) scrub.Continue();
         Assert.Contains($"offsets {lost} to {next - 1} are corrupt or missing", Assert.Single(errors.Messages), StringComparison.Ordinal);
         Assert.Equal(Batches, log.LogEndOffset.Value);
     }
@@ -76,7 +76,7 @@ public sealed class MissingFileTests
         log.ApplyRetention(TestBatch.Time);
         log.ApplyRetention(TestBatch.Time);
         var (lost, next) = RemoveSecondSegment();
-        Assert.Throws<FileNotFoundException>(() => log.OffsetForTimestamp(TestBatch.Time + lost));
+        Assert.Throws<LogStorageException>(() => log.OffsetForTimestamp(TestBatch.Time + lost));
         Assert.Equal(next, log.OffsetForTimestamp(TestBatch.Time + next)!.Value.Offset.Value);
     }
 
@@ -85,7 +85,7 @@ public sealed class MissingFileTests
     {
         Filled().Close(clean: true);
         var (lost, next) = RemoveSecondSegment();
-        using var log = _disk.OpenClean(Small with { CleanupCompact = true });
+        using var log = _disk.Open(Small with { CleanupCompact = true });
         AssertLost(log, lost, next);
     }
 
@@ -96,6 +96,7 @@ public sealed class MissingFileTests
     {
         Filled().Dispose();
         var (lost, _) = RemoveSecondSegment();
+        _disk.Reboot();
         using var log = _disk.Open(Small with { CleanupCompact = true });
         Assert.Equal(lost, log.ReadAll().Count);
     }
@@ -133,7 +134,7 @@ public sealed class MissingFileTests
     {
         Assert.Equal(lost - 1, log.Read(lost - 1).FirstOffset.Value);
         var error = Assert.Throws<LogStorageException>(() => log.Read(lost));
-        Assert.Contains($"from offset {lost} up to {next} are missing", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"offsets {lost} to {next - 1} are corrupt or missing", error.Message, StringComparison.Ordinal);
         Assert.False(LogStorageException.IsOfDisk(error));
         Assert.Equal(next, log.Read(next).FirstOffset.Value);
     }
@@ -148,7 +149,7 @@ public sealed class MissingFileTests
     private (long First, long Next) RemoveSecondSegment()
     {
         var offsets = _disk.Names().Select(name => SegmentName.TryParse(name, out var offset, out _) ? offset.Value : -1).ToArray();
-        foreach (var suffix in new[] { SegmentName.Log, SegmentName.OffsetIndex, SegmentName.TimeIndex })
+        foreach (var suffix in SegmentName.OfSegment)
             _disk.Files.DeleteFile(_disk.PathOf(offsets[1], suffix));
         return (offsets[1], offsets[2]);
     }

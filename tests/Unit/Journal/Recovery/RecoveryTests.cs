@@ -1,6 +1,8 @@
 using ActorBroker.Journal;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
+using ActorBroker.Journal.Inspection;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -12,7 +14,7 @@ namespace ActorBroker.Tests.Unit.Journal.Recovery;
 
 public sealed class RecoveryTests
 {
-    private static readonly LogConfig Small = new() { SegmentBytes = 1500, IndexIntervalBytes = 200 };
+    private static readonly LogConfig Small = new() { SegmentBytes = 1500 };
 
     private readonly TestDisk _disk = new();
 
@@ -47,12 +49,6 @@ public sealed class RecoveryTests
 
         using var log = disk.Open(Small);
         var recovered = log.ReadAll();
-        // A damaged epoch between those of the batches before and after it looks right.
-        if (recovered.Count == written.Count && recovered.Zip(written).Any(both => IsDamaged(both.First, both.Second))) return;
-        // The CRC does not cover base offset and leader epoch. Recovery detects a damaged one by the next batch, so in the last
-        // recovered batch it may remain.
-        if (recovered.Count > 0 && IsDamaged(recovered[^1], written[recovered.Count - 1]))
-            recovered.RemoveAt(recovered.Count - 1);
         AssertPrefix(written, recovered);
         Assert.True(recovered.Count < written.Count);
     });
@@ -101,7 +97,7 @@ public sealed class RecoveryTests
         var recoveryPoint = log.RecoveryPoint;
         disk.Files.CutPower(random);
 
-        using var recovered = disk.Open(Small, CheckpointedOffsets.None with { RecoveryPoint = recoveryPoint });
+        using var recovered = disk.Open(Small, new LogCheckpoint { Flushed = recoveryPoint });
         var found = recovered.ReadAll();
         AssertPrefix(written, found);
         Assert.True(found.Count >= flushed, $"{found.Count} of {flushed} flushed batches exist");
@@ -109,7 +105,7 @@ public sealed class RecoveryTests
         recovered.Append(TestBatch.Of(1), epoch: 3);
         recovered.Flush();
         disk.Files.CutPower();
-        using var again = disk.Open(Small, CheckpointedOffsets.None with { RecoveryPoint = recovered.RecoveryPoint });
+        using var again = disk.Open(Small, new LogCheckpoint { Flushed = recovered.RecoveryPoint });
         Assert.Equal(found.Count + 1, again.ReadAll().Count);
     });
 
@@ -162,7 +158,7 @@ public sealed class RecoveryTests
         log.Close(clean: true);
         var reads = new Dictionary<string, int>();
         _disk.Files.WatchReads(path => reads[path] = reads.GetValueOrDefault(path) + 1);
-        using var reopened = _disk.OpenClean();
+        using var reopened = _disk.Open();
 
         Assert.Equal(1000, reopened.LogEndOffset.Value);
         Assert.Equal(1000, reopened.RecoveryPoint.Value);
@@ -179,42 +175,38 @@ public sealed class RecoveryTests
         log.Dispose();
         var reads = new HashSet<string>();
         _disk.Files.WatchReads(path => reads.Add(Path.GetFileName(path)));
-        using var reopened = _disk.Open(Small, CheckpointedOffsets.None with { RecoveryPoint = log.Segments.Active.BaseOffset + 1 });
+        using var reopened = _disk.Open(Small, new LogCheckpoint { Flushed = log.Segments.Active.BaseOffset + 1 });
 
         Assert.Equal(100, reopened.LogEndOffset.Value);
         Assert.Single(reads, name => name.EndsWith(".log", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void Recovery_rebuilds_the_indexes_that_appending_would_have_written()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Lost_frames_are_rebuilt_as_appending_wrote_them(bool areDeleted)
     {
         var log = _disk.Open(Small);
-        for (var i = 0; i < 50; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + (i * 37 % 11)));
+        for (var i = 0; i < 53; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + (i * 37 % 11)));
         log.Close(clean: true);
-        var expected = Indexes();
-        foreach (var (name, bytes) in expected)
-            _disk.Files.WriteAll(Path.Combine(TestDisk.Folder, name), [.. bytes.Reverse(), 1, 2, 3]);
+        var expected = Frames();
+        foreach (var name in expected.Keys)
+        {
+            var path = Path.Combine(TestDisk.Folder, name);
+            if (areDeleted) _disk.Files.DeleteFile(path);
+            else _disk.Files.WriteAll(path, [.. _disk.Files.ReadAll(path).Reverse(), 1, 2, 3]);
+        }
 
-        _disk.Open(Small).Close(clean: true);
-        Assert.Equal(expected, Indexes());
+        using var reopened = _disk.Open(Small);
+        Assert.Equal(53, reopened.ReadAll().Count);
+        reopened.ApplyRetention(TestBatch.Time);
 
-        Dictionary<string, byte[]> Indexes() => _disk.Names(".index").Concat(_disk.Names(".timeindex"))
-            .ToDictionary(name => name, name => _disk.Files.ReadAll(Path.Combine(TestDisk.Folder, name)));
-    }
+        Assert.Equal(expected, Frames());
 
-    [Fact]
-    public void A_missing_index_is_also_rebuilt_after_a_clean_stop()
-    {
-        var log = _disk.Open(Small);
-        log.AppendMany(50);
-        log.Close(clean: true);
-        var expected = _disk.Files.ReadAll(_disk.PathOf(0, ".index"));
-        Assert.NotEmpty(expected);
-        _disk.Files.DeleteFile(_disk.PathOf(0, ".index"));
-
-        using var reopened = _disk.OpenClean(Small);
-        Assert.Equal(expected, _disk.Files.ReadAll(_disk.PathOf(0, ".index")));
-        Assert.Equal(50, reopened.ReadAll().Count);
+        Dictionary<string, (long, long, long, uint)[]> Frames() => _disk.Names(SegmentName.Frames).ToDictionary(
+            name => name,
+            name => SegmentDump.Frames(_disk.Files, Path.Combine(TestDisk.Folder, name)).OfType<Frame>()
+                .Select(frame => (frame.End, frame.To.Value, frame.MaxTimestampMs, frame.Digest)).ToArray());
     }
 
     [Fact]
@@ -229,45 +221,26 @@ public sealed class RecoveryTests
         foreach (var leftover in leftovers)
             _disk.Files.WriteAll(Path.Combine(TestDisk.Folder, leftover), [1, 2, 3]);
 
-        using var reopened = _disk.OpenClean(Small);
+        using var reopened = _disk.Open(Small);
         Assert.Equal(50, reopened.LogEndOffset.Value);
-        Assert.All(_disk.Files.List(TestDisk.Folder), file => Assert.DoesNotMatch("deleted|cleaned|900|tmp", file.Name));
+        Assert.All(_disk.Files.List(TestDisk.Folder), file => Assert.DoesNotMatch(@"deleted|\.7\.|900|tmp", file.Name));
     }
 
     [Fact]
-    public void A_finished_compaction_replaces_the_segments_that_it_covers()
-    {
-        var log = _disk.Open(Small);
-        log.AppendMany(50);
-        log.Close(clean: true);
-        var bases = log.Segments.All.Select(segment => segment.BaseOffset.Value).ToArray();
-        using var compacted = new RecordBatchBuilder();
-        compacted.Append(TestBatch.Time, default, "last value"u8.ToArray());
-        var batch = Protocol.Records.Batch.With(compacted.Build(), header => header with { LastOffsetDelta = (int)bases[2] - 1 });
-        _disk.Files.WriteAll(_disk.PathOf(0, ".log.swap"), batch);
-
-        using var reopened = _disk.OpenClean(Small with { CleanupCompact = true });
-        Assert.Equal([0, .. bases[2..]], reopened.Segments.All.Select(segment => segment.BaseOffset.Value));
-        Assert.Equal(50, reopened.LogEndOffset.Value);
-        using var range = reopened.Read(bases[2] - 1);
-        Assert.Equal(0, range.FirstOffset.Value);
-    }
-
-    [Fact]
-    public void A_checkpointed_log_start_above_the_logs_end_is_ignored()
+    public void An_old_copy_of_a_folder_does_not_bring_back_deleted_records()
     {
         var log = _disk.Open(Small);
         log.AppendMany(10);
         log.Close(clean: true);
-        using var reopened = _disk.Open(Small, CheckpointedOffsets.None with { LogStartOffset = new(500) });
-        Assert.Equal(0, reopened.LogStartOffset.Value);
-        Assert.Equal(10, reopened.ReadAll().Count);
+        using var reopened = _disk.Open(Small, new LogCheckpoint { LogStart = new(500) });
+        Assert.Equal(500, reopened.LogStartOffset.Value);
+        Assert.Empty(reopened.ReadAll());
     }
 
     [Fact]
     public void A_log_without_segments_starts_at_its_checkpointed_log_start()
     {
-        using var log = _disk.Open(Small, CheckpointedOffsets.None with { LogStartOffset = new(500) });
+        using var log = _disk.Open(Small, new LogCheckpoint { LogStart = new(500) });
         Assert.Equal(500, log.Append(TestBatch.Of(1)).BaseOffset.Value);
     }
 
@@ -278,7 +251,7 @@ public sealed class RecoveryTests
         log.AppendMany(10);
         log.AdvanceLogStart(new(8), TestBatch.Time);
         _disk.Files.CutPower();
-        using var reopened = _disk.Open(Small, CheckpointedOffsets.None with { LogStartOffset = new(8) });
+        using var reopened = _disk.Open(Small, new LogCheckpoint { LogStart = new(8) });
         Assert.Equal(8, reopened.LogStartOffset.Value);
         Assert.Equal(10, reopened.LogEndOffset.Value);
     }
@@ -289,53 +262,56 @@ public sealed class RecoveryTests
         var log = _disk.Open(Small);
         log.AppendMany(10);
         log.Close(clean: true);
-        using var reopened = _disk.Open(Small, CheckpointedOffsets.None with { IsClean = true, HighWatermark = new(700) });
+        using var reopened = _disk.Open(Small, new LogCheckpoint { HighWatermark = new(700) });
         Assert.Equal(10, reopened.HighWatermark.Value);
     }
 
     [Fact]
     public void A_folder_of_another_topic_with_the_same_name_is_refused()
     {
-        _disk.Open().Close(clean: true);
+        Fill(_disk);
         var refused = Assert.Throws<LogStorageException>(() => PartitionLog.Open(
-            new LogPlace(_disk.Files, TestDisk.Folder, TestDisk.Orders, new TopicId(43)), Small, CheckpointedOffsets.None, TestBatch.Time,
+            new LogPlace(_disk.Files, TestDisk.Folder, TestDisk.Orders, new TopicId(43)), Small, default, TestBatch.Time,
             NullLogger.Instance));
         Assert.Equal(LogStorageFailure.Directory, refused.Failure);
         Assert.Contains(TestDisk.Id.ToString(), refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_leader_epoch_is_saved_only_with_its_first_record()
+    public void A_log_has_no_files_until_its_first_record_whose_epoch_is_saved_before_it()
     {
-        var file = Path.Combine(TestDisk.Folder, "leader-epoch-checkpoint");
         using var log = _disk.Open(Small);
         log.BeginEpoch(new Epoch(4));
         log.Flush();
-        Assert.False(_disk.Files.FileExists(file));
+        log.ApplyRetention(TestBatch.Time);
+        Assert.False(_disk.Files.DirectoryExists(TestDisk.Folder));
 
         log.Append(TestBatch.Of(1), epoch: 4);
-        Assert.Equal("0\n1\n4 0\n"u8.ToArray(), _disk.Files.ReadAll(file));
+        _disk.Files.CutPower();
+
+        Assert.Equal([new(new(4), Offset.Zero)], new ManifestFile(_disk.Place).Read()!.Epochs.Entries.ToArray());
     }
 
     [Fact]
-    public void If_the_file_of_the_leader_epochs_is_damaged_they_are_read_from_the_batches()
+    public void If_the_manifest_and_the_frames_are_lost_the_epochs_are_read_from_the_batches()
     {
         var log = _disk.Open(Small);
         for (var i = 0; i < 60; i++) log.Append(TestBatch.Of(1), epoch: i / 20);
         log.Close(clean: true);
         var expected = log.Epochs.Entries;
-        _disk.Files.FlipBit(Path.Combine(TestDisk.Folder, "leader-epoch-checkpoint"), 3);
+        _disk.DeleteManifest();
+        _disk.DeleteAll(SegmentName.Frames);
 
-        Assert.Equal(expected, _disk.OpenClean(Small).Epochs.Entries.AsEnumerable());
+        Assert.Equal(expected, _disk.Open(Small).Epochs.Entries.AsEnumerable());
         Assert.Equal(expected, _disk.Open(Small).Epochs.Entries.AsEnumerable());
     }
 
-    /// <summary>After a power cut the file may lack the last epochs. If the next clean stop does not write it, the leader later
+    /// <summary>After lost writes the manifest may lack the last epochs. If the next clean stop does not write it, the leader later
     /// reports wrong epochs, and its followers truncate again and again (found by simulation).</summary>
     [Fact]
     public void Leader_epochs_that_were_read_from_the_batches_are_saved_by_a_clean_stop()
     {
-        var file = Path.Combine(TestDisk.Folder, "leader-epoch-checkpoint");
+        var file = _disk.ManifestPath(1);
         var log = _disk.Open(Small);
         for (var i = 0; i < 5; i++) log.Append(TestBatch.Of(1), epoch: 0);
         var old = _disk.Files.ReadAll(file).ToArray();
@@ -343,14 +319,15 @@ public sealed class RecoveryTests
         var expected = log.Epochs.Entries;
         log.Dispose();
         _disk.Files.WriteAll(file, old);
+        _disk.Files.WriteAll(_disk.ManifestPath(2), old);
 
         var recovered = _disk.Open(Small);
         Assert.Equal(expected, recovered.Epochs.Entries.AsEnumerable());
         recovered.Close(clean: true);
-        Assert.Equal(expected, _disk.OpenClean(Small).Epochs.Entries.AsEnumerable());
+        Assert.Equal(expected, _disk.Open(Small).Epochs.Entries.AsEnumerable());
     }
 
-    private static List<byte[]> Fill(TestDisk disk)
+    private static List<byte[]> Fill(TestDisk disk, bool flushes = true)
     {
         var written = new List<byte[]>();
         var log = disk.Open(Small);
@@ -360,15 +337,15 @@ public sealed class RecoveryTests
             log.Append(batch, epoch: i / 10);
             written.Add(batch);
         }
-        log.Close(clean: true);
+        log.Close(clean: flushes);
         return written;
     }
 
     /// <summary>Leaves no evidence of a flush, so that recovery must treat any damage as a torn write.</summary>
     private static List<byte[]> FillWithoutMark(TestDisk disk)
     {
-        var written = Fill(disk);
-        disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, FlushedMark.FileName));
+        var written = Fill(disk, flushes: false);
+        disk.Reboot();
         return written;
     }
 
@@ -398,8 +375,4 @@ public sealed class RecoveryTests
         }
         return count;
     }
-
-    private static bool IsDamaged(byte[] found, byte[] written) =>
-        !found.AsSpan().SequenceEqual(written)
-        && found.AsSpan(RecordBatchHeader.CrcCoversFrom).SequenceEqual(written.AsSpan(RecordBatchHeader.CrcCoversFrom));
 }

@@ -1,7 +1,11 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
+using ActorBroker.Journal.Inspection;
 using ActorBroker.Journal.Producers;
+using ActorBroker.Journal.Recovery;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Support;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -10,7 +14,7 @@ namespace ActorBroker.Tests.Unit.Journal.Recovery;
 
 public sealed class StorageFailureTests
 {
-    private static readonly LogConfig Small = new() { SegmentBytes = 1500, IndexIntervalBytes = 200 };
+    private static readonly LogConfig Small = new() { SegmentBytes = 1500 };
 
     private readonly TestDisk _disk = new();
 
@@ -41,7 +45,7 @@ public sealed class StorageFailureTests
         Assert.Equal(3, log.Append(TestBatch.Of(1)).BaseOffset.Value);
         Assert.Equal(log.SizeBytes, _disk.Files.ReadAll(_disk.PathOf(0)).Length);
         log.Close(clean: true);
-        Assert.Equal(4, _disk.OpenClean().ReadAll().Count);
+        Assert.Equal(4, _disk.Open().ReadAll().Count);
     }
 
     [Theory]
@@ -50,14 +54,14 @@ public sealed class StorageFailureTests
     [InlineData("failed append")]
     [InlineData("truncate")]
     [InlineData("delete records")]
-    [InlineData("lose an index")]
-    public void A_clean_close_flushes_only_a_log_that_has_changed_since_the_last_one(string change)
+    [InlineData("lose the frames")]
+    public void A_clean_close_flushes_only_a_log_that_has_unflushed_bytes(string change)
     {
         var log = _disk.Open();
         log.AppendMany(3);
         log.Close(clean: true);
-        if (change == "lose an index") _disk.Files.DeleteFile(Path.ChangeExtension(_disk.PathOf(0), ".index"));
-        log = _disk.OpenClean();
+        if (change == "lose the frames") _disk.Files.DeleteFile(_disk.PathOf(0, SegmentName.Frames));
+        log = _disk.Open();
         log.BeginEpoch(new Epoch(5));
         _disk.Files.FreeBytes = change == "failed append" ? 50 : long.MaxValue;
         if (change == "failed append") Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(5, valueBytes: 500), epoch: 5));
@@ -70,7 +74,7 @@ public sealed class StorageFailureTests
         _disk.Files.Watch = call => flushes += call.Kind == FileCallKind.Flush ? 1 : 0;
         log.Close(clean: true);
         Assert.True(log.IsClosedCleanly);
-        Assert.Equal(change != "nothing", flushes > 0);
+        Assert.Equal(change is "append" or "failed append" or "lose the frames", flushes > 0);
     }
 
     [Fact]
@@ -96,27 +100,19 @@ public sealed class StorageFailureTests
     }
 
     [Fact]
-    public void When_an_index_can_not_be_written_the_batches_are_appended_and_the_index_is_written_later()
+    public void When_the_frames_can_not_be_written_the_batches_are_appended_and_the_frames_are_written_later()
     {
-        const int EntriesInMemory = 512;
-        using var log = _disk.Open(new LogConfig { IndexIntervalBytes = 1, RetentionMs = -1 });
-        log.AppendMany(1 + EntriesInMemory); // The first batch needs no entry.
-        _disk.Files.FailWrite = path => path.EndsWith(".index", StringComparison.Ordinal);
-        for (var i = 0; i < 2; i++)
-        {
-            var batch = TestBatch.Of(1);
-            log.Stage(batch, TestBatch.Header(batch), Epoch.Zero, TestBatch.Time);
-        }
-        log.WriteStaged(TestBatch.Time);
-        log.AppendMany(1);
-        Assert.Equal(EntriesInMemory + 4, log.ReadAll().Count);
-        Assert.Equal(log.SizeBytes, _disk.Files.ReadAll(_disk.PathOf(0)).Length);
+        const int Batches = 200;
+        using var log = _disk.Open();
+        _disk.Files.FailWrite = path => path.EndsWith(SegmentName.Frames, StringComparison.Ordinal);
 
+        log.AppendMany(Batches, valueBytes: Frame.FullBytes);
+
+        Assert.Equal(Batches, log.ReadAll().Count);
+        Assert.Throws<LogStorageException>(() => log.Flush());
         _disk.Files.FailWrite = null;
-        log.AppendMany(1);
-        Assert.Equal(EntriesInMemory + 1, log.Segments.Active.Offsets.Count);
-        Assert.False(log.Segments.Active.IndexesAreDamaged);
-        Assert.Equal(EntriesInMemory + 5, log.ReadAll().Count);
+        log.Flush();
+        Assert.Equal(Batches, SegmentDump.Frames(_disk.Files, _disk.PathOf(0, SegmentName.Frames)).Count(frame => frame is not null));
     }
 
     [Fact]
@@ -205,30 +201,25 @@ public sealed class StorageFailureTests
         log.Append(TestBatch.Of(1), epoch: 6);
         log.Flush();
         _disk.Files.CutPower();
-        Assert.Equal("0@0, 6@3", EpochsOf(_disk.Open(checkpoint: CheckpointedOffsets.None with { RecoveryPoint = new Offset(4) })));
+        Assert.Equal("0@0, 6@3", EpochsOf(_disk.Open(checkpoint: new LogCheckpoint { Flushed = new Offset(4) })));
     }
 
     [Fact]
-    public void A_recovery_point_that_a_truncation_lowers_on_a_full_disk_is_saved_before_the_next_record()
+    public void A_truncation_on_a_full_disk_voids_the_checkpoint_from_before_it()
     {
-        var isFull = false;
-        var saved = new List<long>();
-        using var log = _disk.Open(saveCheckpoints: log =>
-        {
-            if (isFull) throw new LogStorageException(LogStorageFailure.DiskFull, log.Directory, "no space left");
-            saved.Add(log.RecoveryPoint.Value);
-        });
-        log.AppendMany(3);
+        var log = _disk.Open();
+        log.AppendMany(5);
         log.Flush();
-        log.AppendMany(2);
-        log.TruncateTo(new Offset(4), TestBatch.Time); // Above the recovery point.
-        isFull = true;
+        log.HighWatermark = log.LogEndOffset;
+        var before = log.Checkpoint;
+        _disk.Files.FreeBytes = 0;
+
         log.TruncateTo(new Offset(2), TestBatch.Time);
-        Assert.False(log.IsOffline);
-        Assert.Equal(LogStorageFailure.DiskFull, Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(1))).Failure);
-        isFull = false;
-        log.AppendMany(2);
-        Assert.Equal([2], saved);
+        _disk.Files.CutPower();
+
+        using var reopened = _disk.Open(checkpoint: before);
+        Assert.Null(reopened.Damage.LostTail);
+        Assert.Equal(2, reopened.HighWatermark.Value);
     }
 
     [Fact]
@@ -248,15 +239,16 @@ public sealed class StorageFailureTests
         Assert.Equal(5, log.ReadAll().Count);
         log.Close(clean: true);
         Assert.False(log.IsClosedCleanly);
-        Assert.Equal(5, _disk.Open(checkpoint: CheckpointedOffsets.None with { RecoveryPoint = log.RecoveryPoint }).ReadAll().Count);
+        Assert.Equal(5, _disk.Open(checkpoint: new LogCheckpoint { Flushed = log.RecoveryPoint }).ReadAll().Count);
     }
 
     [Fact]
     public void When_several_logs_are_flushed_together_only_the_failed_one_is_offline()
     {
+        _disk.Files.CreateDirectory("/data");
         var logs = Enumerable.Range(0, 3).Select(partition => PartitionLog.Open(
             new LogPlace(_disk.Files, $"/data/t-{partition}", new("t", partition), TestDisk.Id), LogConfig.Default,
-            CheckpointedOffsets.None, TestBatch.Time, NullLogger.Instance)).ToArray();
+            default, TestBatch.Time, NullLogger.Instance)).ToArray();
         foreach (var log in logs) log.AppendMany(2);
         _disk.Files.FailFlush = path => Paths.WithSlashes(path).StartsWith("/data/t-1/", StringComparison.Ordinal);
         var flushes = logs.Select(log => log.BeginFlush()).ToArray();

@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Tests.Unit.Journal.Support;
 using static ActorBroker.Tests.Unit.Journal.Support.Seeds;
 
@@ -6,7 +7,7 @@ namespace ActorBroker.Tests.Unit.Journal.Recovery;
 
 public sealed class TruncationTests
 {
-    private static readonly LogConfig Small = new() { SegmentBytes = 700, IndexIntervalBytes = 150 };
+    private static readonly LogConfig Small = new() { SegmentBytes = 700 };
 
     private readonly TestDisk _disk = new();
 
@@ -49,7 +50,7 @@ public sealed class TruncationTests
                 case 1:
                     var clean = random.Next(2) == 0;
                     log.Close(clean);
-                    log = disk.Open(Small, CheckpointedOffsets.None with { IsClean = clean, RecoveryPoint = log.RecoveryPoint });
+                    log = disk.Open(Small, new LogCheckpoint { Flushed = log.RecoveryPoint });
                     break;
                 case 2:
                     log.Flush();
@@ -95,7 +96,7 @@ public sealed class TruncationTests
         log.Append(TestBatch.Of(1, valueBytes: 99), epoch: 1);
         log.Flush();
         _disk.Files.CutPower();
-        using var again = _disk.Open(Small, CheckpointedOffsets.None with { RecoveryPoint = recoveryPoint });
+        using var again = _disk.Open(Small, new LogCheckpoint { Flushed = recoveryPoint });
         Assert.Equal(11, again.LogEndOffset.Value);
     }
 
@@ -108,7 +109,8 @@ public sealed class TruncationTests
         Assert.Equal(1000, log.LogStartOffset.Value);
         Assert.Equal(1000, log.LogEndOffset.Value);
         Assert.Empty(log.Epochs.Entries);
-        Assert.Equal(["00000000000000001000.log"], _disk.Names());
+        Assert.Empty(_disk.Names());
+        using (var reopened = _disk.Open(Small)) Assert.Equal(1000, reopened.LogStartOffset.Value);
         log.ResetTo(new(1000), TestBatch.Time);
         log.ResetTo(new(0), TestBatch.Time);
         Assert.Equal(0, log.Append(TestBatch.Of(1)).BaseOffset.Value);

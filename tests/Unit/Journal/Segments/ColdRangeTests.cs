@@ -23,7 +23,7 @@ public sealed partial class ColdRangeTests : IDisposable
     public ColdRangeTests()
     {
         var place = new LogPlace(PhysicalFileSystem.Instance, Path.Combine(_folder, "orders-0"), TestDisk.Orders, TestDisk.Id);
-        _log = PartitionLog.Open(place, new(), CheckpointedOffsets.None, TestBatch.Time, NullLogger.Instance);
+        _log = PartitionLog.Open(place, new(), default, TestBatch.Time, NullLogger.Instance);
         // IsInMemory starts to load each sample that it misses, and a fast disk can finish within the call. Of 64 samples, some are late.
         var batch = TestBatch.Of(1, valueBytes: 8 << 20);
         _log.Append(batch, TestBatch.Header(batch), Epoch.Zero, TestBatch.Time);

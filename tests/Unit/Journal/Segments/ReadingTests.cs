@@ -83,7 +83,7 @@ public sealed class ReadingTests
     [Fact]
     public void With_a_damaged_index_entry_reads_still_find_all_records()
     {
-        var config = new LogConfig { IndexIntervalBytes = 100 };
+        var config = LogConfig.Default;
         var log = _disk.Open(config);
         log.AppendMany(200);
         log.Close(clean: true);
@@ -94,7 +94,7 @@ public sealed class ReadingTests
         {
             var bit = random.Next(bits);
             _disk.Files.FlipBit(index, bit);
-            var reopened = _disk.OpenClean(config);
+            var reopened = _disk.Open(config);
             Assert.Equal(200, reopened.LogEndOffset.Value);
             for (var offset = 0; offset < 200; offset += 3)
             {
@@ -109,7 +109,7 @@ public sealed class ReadingTests
     [Fact]
     public void Indexes_that_a_reader_found_damaged_are_rebuilt_at_the_next_maintenance()
     {
-        var config = new LogConfig { IndexIntervalBytes = 100, SegmentBytes = 2000 };
+        var config = new LogConfig { SegmentBytes = 2000 };
         var log = _disk.Open(config);
         log.AppendMany(100);
         log.Close(clean: true);
@@ -117,7 +117,7 @@ public sealed class ReadingTests
         var before = _disk.Files.ReadAll(index);
         _disk.Files.FlipBit(index, 8 * 4 + 31); // The first entry's position.
 
-        using var reopened = _disk.OpenClean(config);
+        using var reopened = _disk.Open(config);
         var entry = reopened.Segments.All[0].Offsets[0].LastOffset;
         reopened.Read(entry.Value).Dispose();
         Assert.True(reopened.Segments.All[0].IndexesAreDamaged);
@@ -135,7 +135,7 @@ public sealed class ReadingTests
         log.Close(clean: true);
         _disk.Files.FlipBit(_disk.PathOf(0), (3 * TestBatch.Of(1).Length + 16) * 8);
 
-        using var reopened = _disk.OpenClean(config);
+        using var reopened = _disk.Open(config);
         Assert.Equal(0, reopened.Read(0).FirstOffset.Value);
         Assert.Contains("corrupt", Assert.Throws<LogStorageException>(() => reopened.Read(5)).Message, StringComparison.Ordinal);
         Assert.Equal(50, reopened.Read(50).FirstOffset.Value);
@@ -148,13 +148,13 @@ public sealed class ReadingTests
     [Fact]
     public void A_reader_can_skip_a_damaged_batch_before_and_after_the_next_maintenance()
     {
-        var config = new LogConfig { IndexIntervalBytes = 0 }; // Each batch but the first one has an entry.
+        var config = LogConfig.Default; // Each batch but the first one has an entry.
         var log = _disk.Open(config);
         log.AppendMany(10);
         log.Close(clean: true);
         _disk.Files.FlipBit(_disk.PathOf(0), (3 * TestBatch.Of(1).Length + 16) * 8);
 
-        using var reopened = _disk.OpenClean(config);
+        using var reopened = _disk.Open(config);
         for (var i = 0; i < 2; i++)
         {
             Assert.Throws<LogStorageException>(() => reopened.Read(3));
@@ -168,7 +168,7 @@ public sealed class ReadingTests
     {
         using var log = PartitionLog.Open(
             new LogPlace(new InMemoryFileSystem(TimeProvider.System), TestDisk.Folder, TestDisk.Orders, TestDisk.Id),
-            new LogConfig { IndexIntervalBytes = 200, SegmentBytes = 20_000 }, CheckpointedOffsets.None, TestBatch.Time,
+            new LogConfig { SegmentBytes = 20_000 }, default, TestBatch.Time,
             NullLogger.Instance);
         using var stop = new CancellationTokenSource();
         var readers = Enumerable.Range(0, 2).Select(seed => Task.Run(() =>

@@ -83,7 +83,7 @@ public sealed class RollingTests
     [Fact]
     public void A_new_segment_starts_when_the_index_is_full()
     {
-        using var log = _disk.Open(new LogConfig { SegmentIndexBytes = 4 * OffsetIndex.EntryBytes, IndexIntervalBytes = 0 });
+        using var log = _disk.Open(new LogConfig { SegmentIndexBytes = 4 * OffsetIndex.EntryBytes });
         log.AppendMany(40);
         Assert.True(log.SegmentCount > 5);
         foreach (var segment in log.Segments.All) Assert.InRange(segment.Offsets.Count, 0, 4);
@@ -128,7 +128,7 @@ public sealed class RollingTests
     [Fact]
     public void Closed_files_have_Kafkas_format()
     {
-        var log = _disk.Open(new LogConfig { IndexIntervalBytes = 100 });
+        var log = _disk.Open(LogConfig.Default);
         log.Append(TestBatch.Timed(1000, 1005));
         log.Append(TestBatch.Timed(1002));
         log.Append(TestBatch.Timed(1010, 1011, 1007));
@@ -142,7 +142,7 @@ public sealed class RollingTests
         Assert.Equal([0, 0, 0, 0, 0, 0, 1011 >> 8, 1011 & 255, 0, 0, 0, 5],
             _disk.Files.ReadAll(_disk.PathOf(0, SegmentName.TimeIndex)));
         Assert.Equal("0\n1\n0 0\n"u8.ToArray(), _disk.Files.ReadAll(Path.Combine(TestDisk.Folder, "leader-epoch-checkpoint")));
-        Assert.Equal(["00000000000000000006.snapshot"], _disk.Names(SegmentName.ProducerSnapshot));
+        Assert.Equal(["00000000000000000006.snapshot"], _disk.Names(SegmentName.Producers));
 
         static byte[] BigEndian(int value) => [(byte)(value >> 24), (byte)(value >> 16), (byte)(value >> 8), (byte)value];
     }

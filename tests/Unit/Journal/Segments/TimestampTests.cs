@@ -28,7 +28,7 @@ public sealed class TimestampTests
         if (random.Next(2) == 0)
         {
             log.Close(clean: true);
-            log = disk.OpenClean(config);
+            log = disk.Open(config);
         }
         log.HighWatermark = log.LogEndOffset;
         log.AdvanceLogStart(new(random.Next(30)), TestBatch.Time);
@@ -83,7 +83,7 @@ public sealed class TimestampTests
         var log = _disk.Open(config);
         for (var i = 0; i < 60; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
         log.Close(clean: true);
-        using var reopened = _disk.OpenClean(config);
+        using var reopened = _disk.Open(config);
         _disk.Files.WatchReads(_ =>
         {
             _disk.Files.Watch = null;
@@ -95,7 +95,7 @@ public sealed class TimestampTests
     [Fact]
     public void With_a_damaged_time_index_all_records_are_found_and_none_is_deleted_early()
     {
-        var config = new LogConfig { SegmentBytes = 1000, IndexIntervalBytes = 100, RetentionMs = 1000 };
+        var config = new LogConfig { SegmentBytes = 1000, RetentionMs = 1000 };
         var log = _disk.Open(config);
         for (var i = 0; i < 60; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
         log.Close(clean: true);
@@ -103,7 +103,7 @@ public sealed class TimestampTests
         for (var bit = 0; bit < _disk.Files.ReadAll(index).Length * 8; bit += 5)
         {
             _disk.Files.FlipBit(index, bit);
-            using (var reopened = _disk.OpenClean(config))
+            using (var reopened = _disk.Open(config))
             {
                 for (var i = 0; i < 60; i += 4)
                     Assert.Equal(i, reopened.OffsetForTimestamp(TestBatch.Time + i)!.Value.Offset.Value);

@@ -38,6 +38,26 @@ internal sealed class TestDisk(TimeProvider? clock = null)
         return Path.Combine(Folder, SegmentName.Of(new SegmentId(new(offset), serial), suffix));
     }
 
+    public string ManifestPath(int copy) => Path.Combine(Folder, $"{ManifestFile.Name}.{copy}");
+
+    public void DeleteManifest()
+    {
+        Files.DeleteFile(ManifestPath(1));
+        Files.DeleteFile(ManifestPath(2));
+    }
+
+    public void DeleteAll(string suffix)
+    {
+        foreach (var name in Names(suffix)) Files.DeleteFile(Path.Combine(Folder, name));
+    }
+
+    /// <summary>Restarts the machine after the disk has received all writes.</summary>
+    public void Reboot()
+    {
+        Files.Sync();
+        Files.CutPower();
+    }
+
     public string[] Names(string suffix = SegmentName.Log) =>
         [.. (Files.DirectoryExists(Folder) ? Files.List(Folder) : []).Select(file => file.Name)
             .Where(name => name.EndsWith(suffix, StringComparison.Ordinal))

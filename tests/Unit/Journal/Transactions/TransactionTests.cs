@@ -13,7 +13,7 @@ namespace ActorBroker.Tests.Unit.Journal.Transactions;
 
 public sealed class TransactionTests
 {
-    private static readonly LogConfig Small = new() { SegmentBytes = 600, IndexIntervalBytes = 50 };
+    private static readonly LogConfig Small = new() { SegmentBytes = 600 };
 
     /// <summary>A consumer with isolation level read_committed, which skips records as clients do, reads what was committed, whatever
     /// happened to the log.</summary>

@@ -1,23 +1,22 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Integrity;
 
-/// <summary>The offset and time indexes are only hints, so no unreadable part of them may change a result.</summary>
-public sealed class UnreadableIndexTests
+/// <summary>No unreadable frame may change a result.</summary>
+public sealed class UnreadableFrameTests
 {
-    private const int Batches = 30;
+    private const int Batches = 100;
     private const int MagicPosition = 16;
-    private static readonly LogConfig Config = new() { SegmentBytes = Batches * TestBatch.Of(1).Length, IndexIntervalBytes = 200 };
+    private static readonly LogConfig Config = new() { SegmentBytes = Batches * TestBatch.Of(1).Length };
 
-    [Theory]
-    [InlineData(SegmentName.OffsetIndex)]
-    [InlineData(SegmentName.TimeIndex)]
-    public void Each_offset_and_each_timestamp_is_found(string index)
+    [Fact]
+    public void Each_offset_and_each_timestamp_is_found()
     {
-        foreach (var log in WithEachUnreadableEntry(index))
+        foreach (var log in WithEachUnreadableEntry())
             for (var offset = 0; offset < Batches; offset++)
             {
                 using var range = log.Read(offset, maxBytes: 1_000);
@@ -27,12 +26,10 @@ public sealed class UnreadableIndexTests
             }
     }
 
-    [Theory]
-    [InlineData(SegmentName.OffsetIndex)]
-    [InlineData(SegmentName.TimeIndex)]
-    public void A_truncation_ends_at_its_offset_and_later_records_are_found(string index)
+    [Fact]
+    public void A_truncation_ends_at_its_offset_and_later_records_are_found()
     {
-        foreach (var log in WithEachUnreadableEntry(index))
+        foreach (var log in WithEachUnreadableEntry())
         {
             Assert.Equal(5, log.TruncateTo(new(5), TestBatch.Time).Value);
             log.AppendMany(Batches, valueBytes: 3);
@@ -60,10 +57,10 @@ public sealed class UnreadableIndexTests
             for (var i = 0; i < Batches; i++) filled.Append(TestBatch.Of(1, timestampMs: nowMs));
             filled.Close(clean: true);
         }
-        using var log = disk.OpenClean(config);
+        using var log = disk.Open(config);
         log.HighWatermark = log.LogEndOffset;
         var secondBatch = TestBatch.Of(1).Length;
-        var index = disk.PathOf(0, SegmentName.TimeIndex);
+        var index = disk.PathOf(0, SegmentName.Frames);
         if (isIndexZeroed) disk.Files.WriteAll(index, new byte[disk.Files.ReadAll(index).Length]);
         else disk.Files.MakeUnreadable(index, 0..1);
         if (isLogUnreadable) disk.Files.MakeUnreadable(disk.PathOf(0), secondBatch..(secondBatch + 1));
@@ -74,9 +71,8 @@ public sealed class UnreadableIndexTests
         Assert.Equal(0, log.LogStartOffset.Value);
     }
 
-    private static IEnumerable<PartitionLog> WithEachUnreadableEntry(string index)
+    private static IEnumerable<PartitionLog> WithEachUnreadableEntry()
     {
-        var entryBytes = index == SegmentName.OffsetIndex ? OffsetIndex.EntryBytes : TimeIndex.EntryBytes;
         for (var entry = 0; ; entry++)
         {
             var disk = new TestDisk();
@@ -85,10 +81,11 @@ public sealed class UnreadableIndexTests
                 for (var i = 0; i < Batches + 1; i++) filled.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
                 filled.Close(clean: true);
             }
-            using var log = disk.OpenClean(Config);
+            using var log = disk.Open(Config);
             var segment = log.Segments.All[0];
-            if (entry == (index == SegmentName.OffsetIndex ? segment.Offsets.Count : segment.Times.Count)) yield break;
-            disk.Files.MakeUnreadable(disk.PathOf(0, index), (entry * entryBytes)..((entry * entryBytes) + 1));
+            if (entry == segment.Frames.View.Count + 1) yield break;
+            disk.Files.MakeUnreadable(
+                disk.PathOf(0, SegmentName.Frames), (entry * Frame.EntryBytes)..((entry * Frame.EntryBytes) + 1));
             yield return log;
         }
     }
