@@ -373,7 +373,7 @@ public sealed class CompactionTests
         });
         var found = reopened.OffsetForTimestamp(TestBatch.Time + 15);
         // Of the records with the key, the last one of the closed segments is left.
-        Assert.Equal(reopened.CleanedUpTo + -1, found!.Value.Offset);
+        Assert.Equal(reopened.Compaction.CleanedUpTo + -1, found!.Value.Offset);
     }
 
     /// <summary>Random appends, compactions, truncations and restarts, with tables of keys that are too small.</summary>
@@ -402,14 +402,8 @@ public sealed class CompactionTests
                         model.Compact(log.Compaction.CleanedUpTo, now);
                     break;
                 default:
-                    var checkpoint = default with
-                    {
-                        IsClean = random.Next(2) == 0,
-                        CleanedUpTo = log.Compaction.CleanedUpTo,
-                        HighWatermark = log.HighWatermark,
-                    };
-                    log.Close(checkpoint.IsClean);
-                    log = disk.Open(config, checkpoint);
+                    log.Close(clean: random.Next(2) == 0);
+                    log = disk.Open(config, log.Checkpoint);
                     break;
             }
             Assert.Equal(model.Records, log.Records());

@@ -149,7 +149,7 @@ public sealed class FinishedRecordsTests
 
     private static PartitionLog Reopened(PartitionLog log, TestDisk disk, bool isClean)
     {
-        var checkpoint = new CheckpointedOffsets(isClean, log.RecoveryPoint, log.LogStartOffset, log.HighWatermark);
+        var checkpoint = log.Checkpoint;
         log.Close(isClean);
         return disk.Open(log.Config, checkpoint);
     }

@@ -114,7 +114,7 @@ public sealed class RemovalTests
         var log = Filled(Small, Batch(("a", "1")), Batch(("a", null)), Batch(("x", "1")));
         Assert.True(log.Compact());
         log.Close(clean: true);
-        using var reopened = _disk.Open(Small, new LogCheckpoint { CleanedUpTo = log.Compaction.CleanedUpTo });
+        using var reopened = _disk.Open(Small);
         reopened.Commit();
         Assert.False(reopened.Compact(Later - 1));
         Assert.True(reopened.Compact(Later));
@@ -131,7 +131,7 @@ public sealed class RemovalTests
             log.ApplyRetention(Later);
         }
         using var reopened = _disk.Open(config);
-        Assert.True(reopened.IsFlushDue(Later));
+        Assert.True(reopened.Flushes.IsDue(Later));
     }
 
     [Fact]

@@ -248,16 +248,19 @@ public sealed class ProducerStatesTests
     {
         Add(3, 0, records: 4, offset: 77);
         Add(3, 4, records: 2, offset: 90, seenMs: TestBatch.Time);
-        var bytes = ProducerSnapshot.Write(_producers.ToSnapshot());
-        Assert.Equal(2 + 4 + 4 + (2 * 46), bytes.Length);
-        Assert.True(ProducerSnapshot.TryRead(bytes, out var entries));
+        var disk = new TestDisk();
+        var end = new Offset(92);
+        disk.Files.CreateDirectory(TestDisk.Folder);
+        ProducerSnapshot.Write(disk.Place, end, _producers.ToSnapshot());
+        var entries = ProducerSnapshot.Read(disk.Place, end)!;
         Assert.Equal(new ProducerSnapshotEntry(7, 3, 3, new(80), 3, TestBatch.Time, -1, Offset.None), entries[0]);
         Assert.Equal(new ProducerSnapshotEntry(7, 3, 5, new(91), 1, TestBatch.Time, -1, Offset.None), entries[1]);
-        for (var bit = 0; bit < bytes.Length * 8; bit++)
+        var path = ProducerSnapshot.PathOf(disk.Place, end);
+        for (var bit = 0; bit < disk.Files.ReadAll(path).Length * 8; bit++)
         {
-            bytes[bit / 8] ^= (byte)(1 << (bit % 8));
-            Assert.False(ProducerSnapshot.TryRead(bytes, out _));
-            bytes[bit / 8] ^= (byte)(1 << (bit % 8));
+            disk.Files.FlipBit(path, bit);
+            Assert.Null(ProducerSnapshot.Read(disk.Place, end));
+            disk.Files.FlipBit(path, bit);
         }
     }
 
@@ -288,7 +291,7 @@ public sealed class ProducerStatesTests
             for (var i = 0; i < 30; i++) log.Append(TestBatch.Idempotent(7, 0, i));
             log.Close(clean);
             // Recovery ignores a damaged snapshot.
-            disk.Files.FlipBit(Path.Combine(TestDisk.Folder, disk.Names(".snapshot")[^1]), 100);
+            disk.Files.FlipBit(Path.Combine(TestDisk.Folder, disk.Names(".producers")[^1]), 100);
 
             using var reopened = disk.Open(config, default);
             Assert.True(reopened.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 0, 30))).MayAppend);
@@ -309,11 +312,10 @@ public sealed class ProducerStatesTests
             log.Stage(batch, TestBatch.Header(batch), Epoch.Zero, TestBatch.Time);
         }
         log.WriteStaged(TestBatch.Time);
-        foreach (var name in disk.Names(".snapshot"))
+        foreach (var name in disk.Names(".producers"))
         {
             Assert.True(ActorBroker.Journal.Segments.SegmentName.TryParse(name, out var offset, out _));
-            Assert.True(ProducerSnapshot.TryRead(disk.Files.ReadAll(Path.Combine(TestDisk.Folder, name)), out var entries));
-            Assert.Equal(offset.Value - 1, entries[^1].LastOffset.Value);
+            Assert.Equal(offset.Value - 1, ProducerSnapshot.Read(disk.Place, offset)![^1].LastOffset.Value);
         }
         Assert.True(log.SegmentCount > 1);
     }

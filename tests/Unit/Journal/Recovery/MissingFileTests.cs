@@ -48,10 +48,10 @@ public sealed class MissingFileTests
             filled.Close(clean: true);
         }
         var errors = new Errors();
-        using (_disk.Open(Small, errors)) Assert.Empty(errors.Messages);
+        using (_disk.Open(Small, logger: errors)) Assert.Empty(errors.Messages);
         var (lost, next) = RemoveSecondSegment();
 
-        using var log = _disk.Open(Small, errors);
+        using var log = _disk.Open(Small, logger: errors);
         AssertLost(log, lost, next);
         Assert.Contains($"offsets {lost} to {next - 1} are corrupt or missing", Assert.Single(errors.Messages), StringComparison.Ordinal);
         Assert.Equal(Batches, log.LogEndOffset.Value);

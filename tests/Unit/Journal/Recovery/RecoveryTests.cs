@@ -216,8 +216,8 @@ public sealed class RecoveryTests
         log.AppendMany(50);
         log.Close(clean: true);
         string[] leftovers =
-            ["00000000000000000000.log.deleted", "00000000000000000000.log.cleaned", "00000000000000000900.index",
-                "partition.metadata.tmp"];
+            ["00000000000000000000.log.deleted", "00000000000000000000.7.log", "00000000000000000900.aborts",
+                "00000000000000000050.producers.tmp"];
         foreach (var leftover in leftovers)
             _disk.Files.WriteAll(Path.Combine(TestDisk.Folder, leftover), [1, 2, 3]);
 

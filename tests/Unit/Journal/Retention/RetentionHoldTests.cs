@@ -86,10 +86,10 @@ public sealed class RetentionHoldTests
         using var target = Directory("/other");
         var log = Log(source);
         log.Append(TestBatch.Of(1), nowMs: LongAfter);
-        var copy = target.StartCopy(log);
-        while (!target.CompleteCopy(copy)) target.ContinueCopy(copy);
+        var copy = target.Incoming.Start(log);
+        while (!target.Incoming.Complete(copy)) target.Incoming.Continue(copy);
         source.DeleteCopied(log);
-        target.UseCopy(copy);
+        target.Incoming.Use(copy);
 
         Assert.Equal(LongAfter, Log(target).Segments.Active.LastWriteMs);
 

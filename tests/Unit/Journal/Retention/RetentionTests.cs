@@ -98,17 +98,16 @@ public sealed class RetentionTests
 
     /// <summary>The checkpoint files have all partitions of the directory, and each write flushes them.</summary>
     [Fact]
-    public void Only_a_log_start_within_a_segment_is_checkpointed_and_both_survive_a_power_cut()
+    public void A_log_start_survives_a_power_cut_and_an_older_checkpoint()
     {
-        var saved = new List<long>();
         var config = new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = -1 };
-        var log = _disk.Open(config, saveCheckpoints: log => saved.Add(log.LogStartOffset.Value));
+        var log = _disk.Open(config);
         log.AppendMany(100);
         log.AdvanceLogStart(new(37), TestBatch.Time);
-        log.AdvanceLogStart(new(50), TestBatch.Time);
-        Assert.Equal([37], saved);
+        var older = log.Checkpoint;
+        log.AdvanceLogStart(new(53), TestBatch.Time);
         _disk.Files.CutPower();
-        Assert.Equal(50, _disk.Open(config, new(false, new(50), new(37), new(50))).LogStartOffset.Value);
+        Assert.Equal(53, _disk.Open(config, older).LogStartOffset.Value);
     }
 
     [Fact]

@@ -50,12 +50,12 @@ public sealed partial class ColdRangeTests : IDisposable
     }
 
     [Fact]
-    public void Load_reads_a_range_into_the_page_cache()
+    public void A_read_loads_its_range_into_the_page_cache()
     {
         using var range = Read();
         var before = range.ToArray();
         if (OperatingSystem.IsLinux()) _ = Advise(range.Handle!, 0, 0, DontNeed); // Only a hint: tmpfs ignores it.
-        range.Load();
+        Read().Dispose();
         Assert.True(range.IsInMemory);
         Assert.Equal(before, range.ToArray());
     }
@@ -70,9 +70,9 @@ public sealed partial class ColdRangeTests : IDisposable
         range.Read(new byte[1]);
         range.Read(new byte[1], range.LengthBytes - 1);
         Assert.False(range.IsInMemory);
-        using (DiskWaits.Refuse()) Assert.Throws<WouldWaitException>(range.Load);
-        range.Load();
-        using (DiskWaits.Refuse()) range.Load();
+        using (DiskWaits.Refuse()) Assert.Throws<WouldWaitException>(Read);
+        Read().Dispose();
+        using (DiskWaits.Refuse()) Read().Dispose();
     }
 
     [Theory]

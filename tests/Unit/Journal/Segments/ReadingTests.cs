@@ -1,5 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Tests.Unit.Journal.Support;
 using FsCheck;
 using FsCheck.Fluent;
@@ -17,13 +18,12 @@ public sealed class ReadingTests
     {
         var question =
             from batches in Gen.Choose(1, 6).ListOf(40)
-            from interval in Gen.Elements(0, 100, 400)
             from segmentBytes in Gen.Elements(600, 5000, 1 << 20)
             from seed in Gen.Choose(0, int.MaxValue)
-            select (batches, interval, segmentBytes, seed);
+            select (batches, segmentBytes, seed);
         Prop.ForAll(question.ToArbitrary(), q =>
         {
-            using var log = new TestDisk().Open(new LogConfig { IndexIntervalBytes = q.interval, SegmentBytes = q.segmentBytes });
+            using var log = new TestDisk().Open(new LogConfig { SegmentBytes = q.segmentBytes });
             foreach (var records in q.batches) log.Append(TestBatch.Of(records, valueBytes: records * 7));
             var model = log.ReadAll().Select(bytes => (Header: TestBatch.Header(bytes), bytes.Length)).ToList();
             var random = new Random(q.seed);
@@ -87,7 +87,7 @@ public sealed class ReadingTests
         var log = _disk.Open(config);
         log.AppendMany(200);
         log.Close(clean: true);
-        var index = _disk.PathOf(0, ".index");
+        var index = _disk.PathOf(0, ".frames");
         var bits = _disk.Files.ReadAll(index).Length * 8;
         var random = new Random(1);
         for (var i = 0; i < 60; i++)
@@ -107,29 +107,28 @@ public sealed class ReadingTests
     }
 
     [Fact]
-    public void Indexes_that_a_reader_found_damaged_are_rebuilt_at_the_next_maintenance()
+    public void Frames_that_a_reader_found_damaged_are_rebuilt_at_the_next_maintenance()
     {
         var config = new LogConfig { SegmentBytes = 2000 };
         var log = _disk.Open(config);
         log.AppendMany(100);
         log.Close(clean: true);
-        var index = _disk.PathOf(0, ".index");
-        var before = _disk.Files.ReadAll(index);
-        _disk.Files.FlipBit(index, 8 * 4 + 31); // The first entry's position.
+        var index = _disk.PathOf(0, ".frames");
+        var before = _disk.Files.ReadAll(index)[Frame.EntryBytes..];
+        _disk.Files.FlipBit(index, 8 * 150); // The first frame.
 
         using var reopened = _disk.Open(config);
-        var entry = reopened.Segments.All[0].Offsets[0].LastOffset;
-        reopened.Read(entry.Value).Dispose();
-        Assert.True(reopened.Segments.All[0].IndexesAreDamaged);
+        reopened.Read(0).Dispose();
+        Assert.True(reopened.Segments.All[0].Frames.IsDamaged);
         reopened.ApplyRetention(TestBatch.Time);
-        Assert.Equal(before, _disk.Files.ReadAll(index));
-        Assert.False(reopened.Segments.All[0].IndexesAreDamaged);
+        Assert.Equal(before, _disk.Files.ReadAll(index)[Frame.EntryBytes..]);
+        Assert.False(reopened.Segments.All[0].Frames.IsDamaged);
     }
 
     [Fact]
     public void A_read_after_damaged_bytes_fails_and_does_not_skip_batches()
     {
-        var config = new LogConfig { IndexIntervalBytes = 1 << 20, SegmentBytes = 2000, AgesByTimestampOnly = true };
+        var config = new LogConfig { SegmentBytes = 2000, AgesByTimestampOnly = true };
         var log = _disk.Open(config);
         log.AppendMany(100);
         log.Close(clean: true);
@@ -137,7 +136,7 @@ public sealed class ReadingTests
 
         using var reopened = _disk.Open(config);
         Assert.Equal(0, reopened.Read(0).FirstOffset.Value);
-        Assert.Contains("corrupt", Assert.Throws<LogStorageException>(() => reopened.Read(5)).Message, StringComparison.Ordinal);
+        Assert.Contains("corrupt", Assert.Throws<LogStorageException>(() => reopened.Read(3)).Message, StringComparison.Ordinal);
         Assert.Equal(50, reopened.Read(50).FirstOffset.Value);
         // Retention still deletes the segment.
         reopened.HighWatermark = reopened.LogEndOffset;
@@ -195,6 +194,6 @@ public sealed class ReadingTests
         for (var i = 0; i < 2000; i++) log.Append(TestBatch.Of(1 + i % 3, timestampMs: TestBatch.Time + log.LogEndOffset.Value));
         await stop.CancelAsync();
         await Task.WhenAll(readers);
-        Assert.DoesNotContain(log.Segments.All, segment => segment.IndexesAreDamaged);
+        Assert.DoesNotContain(log.Segments.All, segment => segment.Frames.IsDamaged);
     }
 }

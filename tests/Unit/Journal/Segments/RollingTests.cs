@@ -81,15 +81,6 @@ public sealed class RollingTests
     }
 
     [Fact]
-    public void A_new_segment_starts_when_the_index_is_full()
-    {
-        using var log = _disk.Open(new LogConfig { SegmentIndexBytes = 4 * OffsetIndex.EntryBytes });
-        log.AppendMany(40);
-        Assert.True(log.SegmentCount > 5);
-        foreach (var segment in log.Segments.All) Assert.InRange(segment.Offsets.Count, 0, 4);
-    }
-
-    [Fact]
     public void A_new_segment_starts_at_an_offset_that_does_not_fit_into_an_index_entry()
     {
         using var log = _disk.Open();
@@ -113,37 +104,21 @@ public sealed class RollingTests
         Assert.Equal(2, log.ReadAll().Count);
     }
 
-    [Fact]
-    public void Halving_the_index_interval_doubles_the_entries()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(8)]
+    [InlineData(100)]
+    public void All_other_files_take_at_most_two_percent_of_a_log_of_1_KB_records(int recordsInBatch)
     {
-        int Entries(int interval)
+        var log = _disk.Open(new LogConfig { FlushMessages = 1 });
+        while (log.SizeBytes < 1 << 20)
         {
-            using var log = new TestDisk().Open(new LogConfig { IndexIntervalBytes = interval });
-            log.AppendMany(2000);
-            return log.Segments.Active.Offsets.Count;
+            log.Append(TestBatch.Of(recordsInBatch, valueBytes: 1000));
+            log.Flush();
         }
-        Assert.InRange(Entries(2048) / (double)Entries(4096), 1.9, 2.1);
-    }
-
-    [Fact]
-    public void Closed_files_have_Kafkas_format()
-    {
-        var log = _disk.Open(LogConfig.Default);
-        log.Append(TestBatch.Timed(1000, 1005));
-        log.Append(TestBatch.Timed(1002));
-        log.Append(TestBatch.Timed(1010, 1011, 1007));
         log.Close(clean: true);
 
-        var first = TestBatch.Timed(1000, 1005).Length;
-        var second = TestBatch.Timed(1002).Length;
-        // The first two batches have no entry: at most 100 bytes were written before the second one.
-        Assert.InRange(first, 62, 100);
-        Assert.Equal([0, 0, 0, 5, .. BigEndian(first + second)], _disk.Files.ReadAll(_disk.PathOf(0, SegmentName.OffsetIndex)));
-        Assert.Equal([0, 0, 0, 0, 0, 0, 1011 >> 8, 1011 & 255, 0, 0, 0, 5],
-            _disk.Files.ReadAll(_disk.PathOf(0, SegmentName.TimeIndex)));
-        Assert.Equal("0\n1\n0 0\n"u8.ToArray(), _disk.Files.ReadAll(Path.Combine(TestDisk.Folder, "leader-epoch-checkpoint")));
-        Assert.Equal(["00000000000000000006.snapshot"], _disk.Names(SegmentName.Producers));
-
-        static byte[] BigEndian(int value) => [(byte)(value >> 24), (byte)(value >> 16), (byte)(value >> 8), (byte)value];
+        Assert.InRange(_disk.Files.List(TestDisk.Folder).Sum(file => file.LengthBytes) - log.SizeBytes, 1, log.SizeBytes / 50);
     }
 }

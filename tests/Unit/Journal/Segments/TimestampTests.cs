@@ -16,7 +16,7 @@ public sealed class TimestampTests
     {
         var random = new Random(seed);
         var disk = new TestDisk();
-        var config = new LogConfig { SegmentBytes = 1000, IndexIntervalBytes = random.Next(300) };
+        var config = new LogConfig { SegmentBytes = 1000 };
         var log = disk.Open(config);
         var times = new List<long>();
         for (var i = 0; i < 50; i++)

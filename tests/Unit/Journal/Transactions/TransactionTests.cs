@@ -49,10 +49,8 @@ public sealed class TransactionTests
                     if (random.Next(2) == 0) log.Flush();
                     if (random.Next(2) == 0) log.Close(clean: true);
                     else log.Dispose();
-                    var clean = log.IsClosedCleanly;
                     if (random.Next(2) == 0) disk.Files.CutPower(random);
-                    log = disk.Open(Small, new CheckpointedOffsets(
-                        clean, log.RecoveryPoint, log.LogStartOffset, log.HighWatermark));
+                    log = disk.Open(Small, log.Checkpoint);
                     model.Truncate(log.LogEndOffset); // The power cut may have lost unflushed records.
                     break;
             }
