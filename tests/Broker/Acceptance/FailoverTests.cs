@@ -3,6 +3,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Groups;
 using ActorBroker.Tests.Broker.Hosting;
+using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Broker.Acceptance;
 
@@ -237,8 +238,8 @@ public sealed class FailoverTests
     private static async Task UntilHighWatermarkAsync(BrokerCluster cluster, int broker, string topic, Offset highWatermark)
     {
         using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
-        var file = new OffsetCheckpoint(cluster.DiskOf(broker), $"data/{OffsetCheckpoint.Replication}");
-        while (file.Read(out _).GetValueOrDefault(new(topic, 0)) != highWatermark) await Task.Delay(20, timeout.Token);
+        while (DataDirectory.CheckpointOf(cluster.DiskOf(broker), "data", new(topic, 0)).HighWatermark != highWatermark)
+            await Task.Delay(20, timeout.Token);
     }
 
     private static async Task ProduceAsync(BrokerCluster cluster, string topic, string value)

@@ -2,6 +2,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Hosting;
+using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Broker.Acceptance;
 
@@ -189,10 +190,8 @@ public sealed class ThreeBrokersTests(ThreeBrokers brokers) : IClassFixture<Thre
         for (var i = 0; i < 7; i++) await leader.ProduceAsync("marked", 0, $"{i}");
         using var timeout = new CancellationTokenSource(BrokerCluster.MaxWait);
         foreach (var id in ThreeBrokers.Ids)
-        {
-            var file = new OffsetCheckpoint(brokers.Cluster.DiskOf(id), $"data/{OffsetCheckpoint.Replication}");
-            while (file.Read(out _).GetValueOrDefault(new(topic.Name, 0)) != new Offset(7)) await Task.Delay(20, timeout.Token);
-        }
+            while (DataDirectory.CheckpointOf(brokers.Cluster.DiskOf(id), "data", new(topic.Name, 0)).HighWatermark != new Offset(7))
+                await Task.Delay(20, timeout.Token);
     }
 
     /// <summary>Each replica needs as many bytes as the leader.</summary>

@@ -1,6 +1,7 @@
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Inspection;
 using ActorBroker.Protocol;
+using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Interop.Chaos;
 
@@ -14,11 +15,13 @@ internal static class DamagedLog
     public static string? FlipBit(string data, string topic, Random random)
     {
         var files = PhysicalFileSystem.Instance;
-        var flushed = new OffsetCheckpoint(files, Path.Combine(data, OffsetCheckpoint.RecoveryPoint)).Read(out _);
-        var batches = Directory.GetDirectories(data, $"{topic}-*")
+        var folders = Directory.GetDirectories(data, $"{topic}-*");
+        var flushed = folders.Select(folder => Path.GetFileName(folder))
+            .ToDictionary(name => name, name => DataDirectory.CheckpointOf(files, data, PartitionOf(name)).Flushed);
+        var batches = folders
             .SelectMany(folder => Directory.GetFiles(folder, "*.log").Select(file => (Folder: Path.GetFileName(folder), File: file)))
             .SelectMany(log => SegmentDump.Batches(files, log.File).Where(batch => batch.IsValid)
-                .Where(batch => batch.Header.BaseOffset >= flushed.GetValueOrDefault(PartitionOf(log.Folder), Offset.Zero))
+                .Where(batch => batch.Header.BaseOffset >= flushed[log.Folder])
                 .Select(batch => (log.Folder, log.File, Batch: batch))).ToList();
         if (batches.Count == 0) return null;
         var (name, path, hit) = batches[random.Next(batches.Count)];

@@ -45,7 +45,8 @@ internal static class DataDirectory
         return files.DirectoryExists(prefixed) ? prefixed : Path.Combine(directory, partition.ToString());
     }
 
-    private static LogCheckpoint CheckpointOf(ILogFileSystem files, string directory, TopicPartition partition) =>
+    /// <summary>Returns what the superblock records of a partition, or zeros. The broker may be running.</summary>
+    public static LogCheckpoint CheckpointOf(ILogFileSystem files, string directory, TopicPartition partition) =>
         Superblock.FileIn(files, directory).Read() is { } content
             ? Superblock.Read(content).Partitions.GetValueOrDefault(partition)?.Checkpoint ?? default
             : throw new InvalidDataException($"The superblock of {directory} is damaged.");
