@@ -138,6 +138,7 @@ internal static class LogAppending
             log.Manifest.Commit(segments, log.NextOffset);
             log.Local.Publish(segments);
             log.Flushes.Rolled();
+            segments.Active.CreateFiles();
             Log.Rolled(log.Logger, log.Directory, baseOffset.Value);
         }
     }

@@ -43,7 +43,11 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
         _hasUnflushedNames |= hasCreatedFiles;
     }
 
-    public void Rolled() => _rolls++;
+    public void Rolled()
+    {
+        _rolls++;
+        _hasUnflushedNames = true;
+    }
 
     public void Truncated(Offset end) => Volatile.Write(ref _recoveryPoint, Math.Min(_recoveryPoint, end.Value));
 

@@ -43,6 +43,7 @@ internal static class LogTruncating
             log.Damage.ClearStale();
             log.Epochs = log.Epochs.TruncatedTo(Offset.Zero);
             Commit(log, log.Segments, offset);
+            log.Segments.Active.CreateFiles();
         });
 
         /// <summary>Removes all bytes after the batches that end at or before an offset of the log.</summary>

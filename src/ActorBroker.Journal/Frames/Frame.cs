@@ -24,8 +24,8 @@ internal enum FrameKind : byte
 }
 
 /// <summary>The record of a few consecutive batches of a segment. The frames of a segment tile its bytes and its offsets.</summary>
-/// <remarks>A tag is the CRC-32C of a batch's header. That header contains the CRC of the records, so the two cover every byte. The
-/// timestamps, the digest and the aborts count from the segment's start, so the last frame summarizes the segment.</remarks>
+/// <remarks>A tag is the CRC-32C of a batch's header, XOR its position. The header contains the CRC of the records, so the two cover every
+/// byte. The timestamps, the digest and the aborts count from the segment's start, so the last frame summarizes the segment.</remarks>
 internal struct Frame
 {
     /// <summary>The size with the envelope. It divides a sector, so a disk writes a frame whole.</summary>
@@ -88,7 +88,9 @@ internal struct Frame
         }
     }
 
-    public static uint TagOf(ReadOnlySpan<byte> batch) => Crc32C.Compute(batch[..RecordBatchHeader.SizeBytes]);
+    public static uint HeaderCrcOf(ReadOnlySpan<byte> batch) => Crc32C.Compute(batch[..RecordBatchHeader.SizeBytes]);
+
+    public static uint TagOf(ReadOnlySpan<byte> batch, long position) => HeaderCrcOf(batch) ^ (uint)position;
 
     /// <summary>The summary of a segment without batches.</summary>
     public static Frame Empty(Offset baseOffset, long nowMs) =>
@@ -122,7 +124,7 @@ internal struct Frame
     {
         Invariant.Holds(!IsFull && batch.BaseOffset >= To && (Count == 0 || batch.Epoch == Epoch));
         if (End == 0) FirstTimestampMs = batch.MaxTimestampMs;
-        _tags[Count++] = batch.Tag;
+        _tags[Count++] = batch.HeaderCrc ^ (uint)End;
         End += batch.SizeBytes;
         To = batch.LastOffset + 1;
         Epoch = batch.Epoch;

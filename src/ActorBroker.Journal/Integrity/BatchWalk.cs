@@ -130,7 +130,7 @@ internal sealed class BatchWalk : IDisposable
         var isLarge = SkipsPayloads && Frame is { Kind: FrameKind.Batches, Count: 1 } && Frame.End - position > SmallBytes;
         var bytes = _chunk.At(position, RecordBatchHeader.SizeBytes, readsAhead: !isLarge);
         if (!RecordBatchHeader.TryRead(bytes, out header) || !header.Fits(Frame.End - position)) return false;
-        var tag = _untagged is null ? Frame.IndexOf(Frame.TagOf(bytes), _tag) : 0;
+        var tag = _untagged is null ? Frame.IndexOf(Frame.TagOf(bytes, position), _tag) : 0;
         if (tag < 0 || header.BaseOffset < NextOffset) return false;
         IsPayloadChecked = !SkipsPayloads || header.TotalBytes <= SmallBytes || _untagged is not null;
         if (IsPayloadChecked && _chunk.CrcOf(position, header) != header.Crc) return false;

@@ -88,7 +88,7 @@ internal sealed class UntaggedBatches
         var digest = _frame.DigestBefore;
         var position = _frame.Start;
         for (; HeaderAt(position) is { } header; position += header.TotalBytes)
-            digest += Frame.TagOf(_chunk.At(position, RecordBatchHeader.SizeBytes));
+            digest += Frame.TagOf(_chunk.At(position, RecordBatchHeader.SizeBytes), position);
         return position == _frame.End && digest == _frame.Digest;
     }
 

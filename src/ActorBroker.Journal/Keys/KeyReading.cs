@@ -49,9 +49,16 @@ internal static class KeyReading
     {
         var wasStale = log.Damage.IsStale;
         using var read = new KeyRead(log, segments, request, log.LogStartOffset, end);
-        var response = read.Run();
-        // Like a fetch, the reader waits until the indexes can tell which transactions were aborted.
-        return read.HasUsedTransactionIndexes && (wasStale || log.Damage.IsStale) ? null : response;
+        // Like a fetch, the reader waits until it is known which transactions were aborted.
+        try
+        {
+            var response = read.Run();
+            return read.HasUsedTransactionIndexes && (wasStale || log.Damage.IsStale) ? null : response;
+        }
+        catch (LogStorageException e) when (e.Path.EndsWith(SegmentName.Aborts, StringComparison.Ordinal) && log.Damage.IsStale)
+        {
+            return null;
+        }
     });
 
     private static LogSegment? Behind(SegmentList segments, bool onlyNewest, Offset? before = null)

@@ -36,13 +36,12 @@ internal readonly record struct SegmentFill(Offset BaseOffset, long SizeBytes, l
 }
 
 /// <summary>What a segment needs to know of a batch that is added.</summary>
-/// <param name="Tag">See <see cref="Frame"/>.</param>
 /// <param name="SegmentStart">If this offset is set, the log starts a new segment there, with the batch as its first one.</param>
 internal readonly record struct StagedBatch(
-    Offset BaseOffset, Offset LastOffset, Epoch Epoch, long MaxTimestampMs, int SizeBytes, uint Tag, bool IsAbort,
+    Offset BaseOffset, Offset LastOffset, Epoch Epoch, long MaxTimestampMs, int SizeBytes, uint HeaderCrc, bool IsAbort,
     Offset? SegmentStart = null)
 {
     public static StagedBatch Of(in RecordBatchHeader header, ReadOnlySpan<byte> batch) => new(
-        header.BaseOffset, header.LastOffset, header.LeaderEpoch, header.MaxTimestampMs, (int)header.TotalBytes, Frame.TagOf(batch),
+        header.BaseOffset, header.LastOffset, header.LeaderEpoch, header.MaxTimestampMs, (int)header.TotalBytes, Frame.HeaderCrcOf(batch),
         header is { Attributes.IsControl: true, HasProducerId: true } && ControlRecord.Of(batch) is { Type: ControlRecordType.Abort });
 }

@@ -235,7 +235,7 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
-    public void A_transaction_is_not_served_after_any_crash_if_no_marker_of_the_scanned_segments_is_intact()
+    public void A_transaction_stays_aborted_after_any_crash_although_its_marker_is_corrupt()
     {
         var config = Config with { SegmentBytes = 100 };
         using (var filled = _disk.Open(config))
@@ -249,7 +249,7 @@ public sealed class CorruptTransactionTests
         for (var start = 0; start < 2; start++)
         {
             using var log = _disk.Open(config);
-            Assert.Null(AbortedAtStart(log));
+            Assert.Equal([Producer], AbortedAtStart(log)!);
         }
     }
 

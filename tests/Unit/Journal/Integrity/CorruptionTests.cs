@@ -398,7 +398,8 @@ public sealed partial class CorruptionTests
     {
         using var log = Filled(25);
         log.Read(10).Dispose(); // The file stays open, so only its reads fail.
-        _disk.Files.Fault = path => path == _disk.PathOf(10) ? FaultyFileSystem.InputOutputError(path) : null;
+        var segment = _disk.PathOf(10);
+        _disk.Files.Fault = path => path == segment ? FaultyFileSystem.InputOutputError(path) : null;
         Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => log.Read(10)).Failure);
         log.Verify(new(10));
         Assert.Equal([(10, 20)], log.Corrupt());

@@ -180,6 +180,7 @@ public sealed class RepairTests
         _disk.DeleteManifest();
         _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((6 * BatchBytes) + 70)); // This is the first batch of epoch 1.
         using var log = _disk.Open(Config);
+        log.Scrub();
         using var stale = _otherDisk.Open(Config);
         stale.AppendMany(Batches); // All in the first epoch.
         stale.HighWatermark = new(6);

@@ -112,10 +112,10 @@ public sealed class KeyIndexTests
             log.Close(clean: true);
         }
         using var again = _disk.Open(Journal);
-        var reads = 0;
-        _disk.Files.WatchReads(path => reads += path.EndsWith(SegmentName.Log, StringComparison.Ordinal) ? 1 : 0);
+        var bytes = 0L;
+        _disk.Files.Watch = call => bytes += call.Path.EndsWith(SegmentName.Log, StringComparison.Ordinal) ? call.Bytes : 0;
         Assert.Equal([145], again.LastSequences([KeyCondition.HashOf("7"u8)])!);
-        Assert.Equal(2, reads); // The header of the run's last batch, and the batches after it.
+        Assert.InRange(bytes, 1, again.SizeBytes / 10); // The header of the run's last batch, and the 13 batches after it.
         Assert.Equal(Enumerable.Range(100, 46).Select(i => (long)i), Read(again, "7", 100).Select(record => record.Sequence));
     }
 

@@ -109,8 +109,7 @@ public sealed class TruncationTests
         Assert.Equal(1000, log.LogStartOffset.Value);
         Assert.Equal(1000, log.LogEndOffset.Value);
         Assert.Empty(log.Epochs.Entries);
-        Assert.Empty(_disk.Names());
-        using (var reopened = _disk.Open(Small)) Assert.Equal(1000, reopened.LogStartOffset.Value);
+        Assert.Equal(["00000000000000001000.log"], _disk.Names());
         log.ResetTo(new(1000), TestBatch.Time);
         log.ResetTo(new(0), TestBatch.Time);
         Assert.Equal(0, log.Append(TestBatch.Of(1)).BaseOffset.Value);

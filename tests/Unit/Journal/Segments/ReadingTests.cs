@@ -165,8 +165,10 @@ public sealed class ReadingTests
     [Fact]
     public async Task Readers_on_other_threads_find_only_whole_batches_below_the_end()
     {
+        var files = new InMemoryFileSystem(TimeProvider.System);
+        files.CreateDirectory(TestDisk.Folder);
         using var log = PartitionLog.Open(
-            new LogPlace(new InMemoryFileSystem(TimeProvider.System), TestDisk.Folder, TestDisk.Orders, TestDisk.Id),
+            new LogPlace(files, TestDisk.Folder, TestDisk.Orders, TestDisk.Id),
             new LogConfig { SegmentBytes = 20_000 }, default, TestBatch.Time,
             NullLogger.Instance);
         using var stop = new CancellationTokenSource();
