@@ -42,8 +42,8 @@ public sealed class CrashPointTests
         PowerCutTears,
     }
 
-    public static TheoryData<Change, Crash> Cases =>
-        [.. from change in Enum.GetValues<Change>() from crash in Enum.GetValues<Crash>() select (change, crash)];
+    public static IEnumerable<object[]> Cases =>
+        from change in Enum.GetValues<Change>() from crash in Enum.GetValues<Crash>() select new object[] { change, crash };
 
     [Theory]
     [MemberData(nameof(Cases))]

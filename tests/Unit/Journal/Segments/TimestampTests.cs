@@ -93,13 +93,13 @@ public sealed class TimestampTests
     }
 
     [Fact]
-    public void With_a_damaged_time_index_all_records_are_found_and_none_is_deleted_early()
+    public void With_damaged_frames_all_records_are_found_and_none_is_deleted_early()
     {
         var config = new LogConfig { SegmentBytes = 1000, RetentionMs = 1000 };
         var log = _disk.Open(config);
         for (var i = 0; i < 60; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
         log.Close(clean: true);
-        var index = _disk.PathOf(0, ".timeindex");
+        var index = _disk.PathOf(0, ".frames");
         for (var bit = 0; bit < _disk.Files.ReadAll(index).Length * 8; bit += 5)
         {
             _disk.Files.FlipBit(index, bit);
