@@ -8,6 +8,7 @@
 - href: groups.md
 - href: queues.md
 - href: storage.md
+- href: log-format.md
 - href: mirroring.md
 - href: schema-registry.md
 - href: backups.md

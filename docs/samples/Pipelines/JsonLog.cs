@@ -23,7 +23,7 @@ internal static class JsonLog
             Partitions = Partitions,
             ReplicationFactor = 3,
             // With three replicas in sync, an acknowledged record is in the files of all brokers.
-            Configs = { ["min.insync.replicas"] = "3", ["segment.bytes"] = $"{SegmentBytes}", ["index.interval.bytes"] = "512" },
+            Configs = { ["min.insync.replicas"] = "3", ["segment.bytes"] = $"{SegmentBytes}" },
         });
 
         var jsonBytes = await WriteAsync(client);
@@ -72,8 +72,7 @@ internal static class JsonLog
     private static async Task ShowIndexesAsync(ActorBrokerClient client, ThreeBrokers cluster)
     {
         var data = cluster.DataDirectories[0];
-        var withoutIndex = Files(data, "*.log").Count(segment =>
-            !File.Exists(Path.ChangeExtension(segment, ".index")) || !File.Exists(Path.ChangeExtension(segment, ".timeindex")));
+        var withoutIndex = Files(data, "*.log").Count(segment => !File.Exists(Path.ChangeExtension(segment, ".frames")));
 
         await using var consumer = client.CreateConsumer<Entry>(group: null);
         await consumer.AssignAsync([new TopicPartition(Topic, 0)]);

@@ -35,6 +35,7 @@ internal static class TopicConfigs
 {
     private const long Minute = 60_000;
     private const long Hour = 60 * Minute;
+    private const string NoIndexes = "Has no effect: a segment has frames of a fixed density instead of Kafka's indexes.";
     private const string NoRemoteStorage = "Has no effect, as in Kafka without tiered storage.";
 
     /// <summary>These keys have no effect, but MirrorMaker 2 copies them from Kafka's topics. Each field below adds its key.</summary>
@@ -90,7 +91,7 @@ internal static class TopicConfigs
         Items(ThrottledReplicas.OfFollowers, ReplicaList),
         "The replicas throttled by follower.replication.throttled.rate, as PARTITION:BROKER entries, or * for all replicas.");
     public static readonly TopicKey<int> IndexIntervalBytes =
-        new(Int("index.interval.bytes", AtLeast(0)), "The number of log bytes between offset index entries.", "log.index.interval.bytes");
+        new(Int("index.interval.bytes", AtLeast(0)), NoIndexes, "log.index.interval.bytes");
     public static readonly OwnTopicKey<bool> KeyIndex = new(Flag("key.index.enable"),
         "Enables reading records by key, and makes the leader enforce conditional append headers. Without it, records with "
         + "those headers are rejected.");
@@ -140,7 +141,7 @@ internal static class TopicConfigs
     public static readonly TopicKey<int> SegmentBytes =
         new(Int("segment.bytes", AtLeast(14)), "The segment size at which the log rolls to a new segment.", "log.segment.bytes");
     public static readonly TopicKey<int> SegmentIndexBytes =
-        new(Int("segment.index.bytes", AtLeast(4)), "The maximum size of a segment's offset index.", "log.index.size.max.bytes");
+        new(Int("segment.index.bytes", AtLeast(4)), NoIndexes, "log.index.size.max.bytes");
     public static readonly TopicKey<long> SegmentJitterMs = new(Long("segment.jitter.ms", AtLeast(0)),
         "The maximum jitter subtracted from segment.ms, so that segments don't all roll at the same time.", "log.roll.jitter.ms",
         new Synonym("log.roll.jitter.hours", Hour));
