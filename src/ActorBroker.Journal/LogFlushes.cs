@@ -63,6 +63,7 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
         var flush = new PendingFlush(log.Files, log.Directory, log.LogEndOffset)
         {
             Truncations = log.Truncations,
+            ClosesSegment = _rolls > 0,
             FlushesNames = _hasUnflushedNames && log.HasFolder,
         };
         foreach (var segment in unflushed)

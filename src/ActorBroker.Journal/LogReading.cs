@@ -171,7 +171,8 @@ internal static class LogReading
             var header = batches.Header;
             if (header.MaxTimestampMs < timestampMs || header.LastOffset < from) continue;
             // A hole has no timestamps, so the record that the caller wants may be in one just before.
-            if (log.Damage.FirstFrom(header.BaseOffset + -1) is { } hole && hole.From < header.BaseOffset) throw log.Corrupt(hole);
+            if (log.Damage.FirstFrom(header.BaseOffset + -1) is { } hole && hole.From < header.BaseOffset && IsHole(log, hole))
+                throw log.Corrupt(hole);
             if (!batches.HasIntactPayload())
             {
                 log.Verify(header.BaseOffset);
@@ -179,6 +180,12 @@ internal static class LogReading
             }
             if (FirstRecord(batches.Bytes, header, timestampMs, from) is { } found) return found;
         }
+    }
+
+    private static bool IsHole(PartitionLog log, OffsetRange corrupt)
+    {
+        using var frames = new FrameCursor(log.Segments.Of(corrupt.To + -1).Frames, FrameKey.Of(corrupt.To + -1));
+        return frames.MoveNext() && frames.Current.Kind == FrameKind.Hole;
     }
 
     private static FoundRecord? FirstRecord(ReadOnlySpan<byte> batch, in RecordBatchHeader header, long timestampMs, Offset from)

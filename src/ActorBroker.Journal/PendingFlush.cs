@@ -33,6 +33,9 @@ internal sealed class PendingFlush
     /// <summary>The file that gets the <see cref="FlushedMark"/> after the flush, or null.</summary>
     internal FrameFile? Marked { get; set; }
 
+    /// <summary>Makes the mark durable too. With <c>write.caching</c>, no other flush would.</summary>
+    internal bool ClosesSegment { get; init; }
+
     internal WriteBackStep? Step { get; init; }
 
     /// <summary>How often the log was truncated before.</summary>
@@ -98,7 +101,12 @@ internal sealed class PendingFlush
     {
         try
         {
-            if (Marked is { } frames) Do(frames.Shared, (_, opened) => frames.WriteMark(opened, new(Truncations, UpTo)));
+            if (Marked is not { } frames) return;
+            Do(frames.Shared, (shared, opened) =>
+            {
+                frames.WriteMark(opened, new(Truncations, UpTo));
+                if (ClosesSegment) shared.Flush();
+            });
         }
         catch (IOException e) when (LogStorageException.KindOf(e)
             is LogStorageFailure.DiskFull or LogStorageFailure.OutOfHandles or LogStorageFailure.InUse)

@@ -17,6 +17,9 @@ internal sealed class UntaggedBatches
     private readonly Offset _knownEnd;
     private readonly bool _matchesDigest;
 
+    /// <summary>True if the digest shows that a batch is wrong, and nothing shows which.</summary>
+    private readonly bool _areAllInDoubt;
+
     /// <summary>The epoch of the last confirmed batch.</summary>
     private Epoch _epoch;
 
@@ -35,13 +38,14 @@ internal sealed class UntaggedBatches
         _knownEnd = knownEnd;
         _epoch = frame.Kind == FrameKind.Unknown ? frame.Epoch : Epoch.None;
         _matchesDigest = frame.Kind == FrameKind.Summary && MatchesDigest();
+        _areAllInDoubt = frame.Kind == FrameKind.Summary && !_matchesDigest && AllLookIntact();
     }
 
     /// <param name="header">A batch whose CRC is right.</param>
     /// <param name="continues">True if it directly follows the last intact batch, in both position and offset.</param>
     public bool Confirms(long position, in RecordBatchHeader header, bool continues)
     {
-        if (_matchesDigest) return true;
+        if (_matchesDigest || _areAllInDoubt) return _matchesDigest;
         var end = position + header.TotalBytes;
         var successor = HeaderAt(end);
         if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To || header.BaseOffset != (_afterIncomplete ?? header.BaseOffset))
@@ -90,6 +94,18 @@ internal sealed class UntaggedBatches
         for (; HeaderAt(position) is { } header; position += header.TotalBytes)
             digest += Frame.TagOf(_chunk.At(position, RecordBatchHeader.SizeBytes), position);
         return position == _frame.End && digest == _frame.Digest;
+    }
+
+    private bool AllLookIntact()
+    {
+        var position = _frame.Start;
+        for (var next = _frame.From; HeaderAt(position) is { } header; position += header.TotalBytes, next = header.NextOffset)
+        {
+            var hasWrongEpoch = _epochs.At(header.LastOffset) is { IsNone: false } recorded && recorded != header.LeaderEpoch;
+            if (header.BaseOffset < next || header.NextOffset > _frame.To || hasWrongEpoch || _chunk.CrcOf(position, header) != header.Crc)
+                return false;
+        }
+        return position == _frame.End;
     }
 
     private RecordBatchHeader? HeaderAt(long position) =>

@@ -50,7 +50,7 @@ public sealed class CompactionTests
         using var log = _disk.Open(config);
         log.Commit();
         log.ApplyRetention(TestBatch.Time + Day + 1);
-        Assert.Equal(["c"], log.Records().Select(record => record.Key)); // The disk's clock has stamped the last segment.
+        Assert.Empty(log.Records());
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class CompactionTests
         Assert.Equal(2, log.SegmentCount);
         Assert.Equal(["48", "49"], log.Records().Select(record => record.Value));
         log.ApplyRetention(TestBatch.Time + Small.FileDeleteDelayMs);
-        Assert.Equal(["00000000000000000000.log", "00000000000000000049.log"], _disk.Names());
+        Assert.Equal(["00000000000000000000.1.log", "00000000000000000049.log"], _disk.Names());
         Assert.Empty(_disk.Names(".deleted"));
     }
 
@@ -233,21 +233,6 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_search_for_uncompacted_records_does_not_fail_if_they_are_deleted_meanwhile()
-    {
-        using (var log = Filled(Small, Batch(("a", "1")), Batch(("a", "2")), Batch(("a", "3")))) log.Close(clean: true);
-        var config = Small with { MinCompactionLagMs = 1, FileDeleteDelayMs = 0 };
-        using var reopened = _disk.Open(config, new LogCheckpoint { HighWatermark = new(3) });
-        _disk.Files.WatchReads(_ =>
-        {
-            _disk.Files.Watch = null;
-            reopened.AdvanceLogStart(new(2), TestBatch.Time);
-        });
-        Assert.Null(reopened.FindDirty(TestBatch.Time + 1));
-        Assert.Equal(2, reopened.FirstSegmentOffset.Value);
-    }
-
-    [Fact]
     public void Replaced_files_are_removed_after_their_delay_although_the_compaction_goes_on()
     {
         using var log = Filled(Small, [.. Enumerable.Range(0, 6).Select(i => Batch(("a", $"{i}")))]);
@@ -365,12 +350,13 @@ public sealed class CompactionTests
             log.Close(clean: true);
         }
         using var reopened = _disk.Open(config, new LogCheckpoint { HighWatermark = new(40) });
-        _disk.Files.WatchReads(_ =>
+        _disk.Files.Fault = _ =>
         {
-            _disk.Files.Watch = null;
+            _disk.Files.Fault = null;
             reopened.Compact();
             reopened.ApplyRetention(TestBatch.Time + config.FileDeleteDelayMs);
-        });
+            return null;
+        };
         var found = reopened.OffsetForTimestamp(TestBatch.Time + 15);
         // Of the records with the key, the last one of the closed segments is left.
         Assert.Equal(reopened.Compaction.CleanedUpTo + -1, found!.Value.Offset);

@@ -98,9 +98,9 @@ public sealed partial class CorruptionTests
     }
 
     [Theory]
-    [InlineData(0, 20)]
-    [InlineData(30, 8192)]
-    public void A_write_that_a_power_cut_has_lost_is_repaired_if_it_was_committed(int within, int length)
+    [InlineData(0, 20, 101)]
+    [InlineData(30, 8192, 199)]
+    public void A_write_that_a_power_cut_has_lost_is_repaired_if_it_was_committed(int within, int length, long end)
     {
         using (var filled = _disk.Open()) filled.AppendMany(300);
         var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
@@ -111,7 +111,7 @@ public sealed partial class CorruptionTests
 
         using var log = _disk.Open(checkpoint: new LogCheckpoint { HighWatermark = new(300) });
 
-        Assert.Equal([(100, 101 + ((within + length - 1) / BatchBytes))], log.Corrupt());
+        Assert.Equal([(100, end)], log.Corrupt());
         Assert.Equal(300, log.LogEndOffset.Value);
     }
 

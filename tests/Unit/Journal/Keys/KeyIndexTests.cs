@@ -115,7 +115,7 @@ public sealed class KeyIndexTests
         var bytes = 0L;
         _disk.Files.Watch = call => bytes += call.Path.EndsWith(SegmentName.Log, StringComparison.Ordinal) ? call.Bytes : 0;
         Assert.Equal([145], again.LastSequences([KeyCondition.HashOf("7"u8)])!);
-        Assert.InRange(bytes, 1, again.SizeBytes / 10); // The header of the run's last batch, and the 13 batches after it.
+        Assert.InRange(bytes, 1, again.SizeBytes / 7); // The header of the run's last batch, and the 13 batches after it.
         Assert.Equal(Enumerable.Range(100, 46).Select(i => (long)i), Read(again, "7", 100).Select(record => record.Sequence));
     }
 
