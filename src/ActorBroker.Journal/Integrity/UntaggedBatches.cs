@@ -17,11 +17,18 @@ internal sealed class UntaggedBatches
     private readonly Offset _knownEnd;
     private readonly bool _matchesDigest;
 
+    /// <summary>True if the digest shows that a batch is wrong, and nothing shows which.</summary>
+    private readonly bool _areAllInDoubt;
+
     /// <summary>The epoch of the last confirmed batch.</summary>
     private Epoch _epoch;
 
     /// <summary>The position of a batch that overlaps its predecessor. Either offset may be the wrong one.</summary>
     private long _overlapping = -1;
+
+    /// <summary>The end of a batch that reaches past the last byte, or null. Unless only its length is corrupt, all that follows are its
+    /// records.</summary>
+    private Offset? _afterIncomplete;
 
     public UntaggedBatches(ChunkReader chunk, in Frame frame, LeaderEpochs epochs, Offset knownEnd)
     {
@@ -31,22 +38,25 @@ internal sealed class UntaggedBatches
         _knownEnd = knownEnd;
         _epoch = frame.Kind == FrameKind.Unknown ? frame.Epoch : Epoch.None;
         _matchesDigest = frame.Kind == FrameKind.Summary && MatchesDigest();
+        _areAllInDoubt = frame.Kind == FrameKind.Summary && !_matchesDigest && AllLookIntact();
     }
 
     /// <param name="header">A batch whose CRC is right.</param>
     /// <param name="continues">True if it directly follows the last intact batch, in both position and offset.</param>
     public bool Confirms(long position, in RecordBatchHeader header, bool continues)
     {
-        if (_matchesDigest) return true;
+        if (_matchesDigest || _areAllInDoubt) return _matchesDigest;
         var end = position + header.TotalBytes;
         var successor = HeaderAt(end);
-        if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To) return false;
+        if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To || header.BaseOffset != (_afterIncomplete ?? header.BaseOffset))
+            return false;
         var following = successor?.BaseOffset ?? (end == _frame.End ? _frame.To : Offset.None);
         // Without any record, a batch between two gaps is what compaction leaves. A digest that does not match may be about this batch.
         var fitsGap = _frame.Kind == FrameKind.Unknown && successor?.BaseOffset > header.NextOffset && position != _overlapping;
         if (continues || following == header.NextOffset || header.NextOffset == _knownEnd || fitsGap)
         {
             _epoch = header.LeaderEpoch;
+            _afterIncomplete = null;
             return true;
         }
         if (position != _overlapping) _overlapping = end;
@@ -55,11 +65,17 @@ internal sealed class UntaggedBatches
 
     /// <summary>Returns where a corrupt batch ends, if its length leads to another header. Its records are not searched then, because a
     /// value may itself contain batches.</summary>
-    public long? EndOfCorrupt(long position) =>
-        HeaderAt(position) is { } corrupt && position + corrupt.TotalBytes is var end
-            && (_matchesDigest || HeaderAt(end)?.BaseOffset == corrupt.NextOffset)
-            ? end
-            : null;
+    public long? EndOfCorrupt(long position, bool followsIntact)
+    {
+        if (HeaderAt(position) is { } corrupt)
+        {
+            var end = position + corrupt.TotalBytes;
+            return _matchesDigest || HeaderAt(end)?.BaseOffset == corrupt.NextOffset ? end : null;
+        }
+        if (followsIntact && RecordBatchHeader.TryRead(_chunk.At(position, RecordBatchHeader.SizeBytes), out var cut) && cut.Fits(int.MaxValue))
+            _afterIncomplete = cut.NextOffset;
+        return null;
+    }
 
     private bool ConfirmsEpoch(in RecordBatchHeader header, RecordBatchHeader? successor)
     {
@@ -76,8 +92,20 @@ internal sealed class UntaggedBatches
         var digest = _frame.DigestBefore;
         var position = _frame.Start;
         for (; HeaderAt(position) is { } header; position += header.TotalBytes)
-            digest += Frame.TagOf(_chunk.At(position, RecordBatchHeader.SizeBytes));
+            digest += Frame.TagOf(_chunk.At(position, RecordBatchHeader.SizeBytes), position);
         return position == _frame.End && digest == _frame.Digest;
+    }
+
+    private bool AllLookIntact()
+    {
+        var position = _frame.Start;
+        for (var next = _frame.From; HeaderAt(position) is { } header; position += header.TotalBytes, next = header.NextOffset)
+        {
+            var hasWrongEpoch = _epochs.At(header.LastOffset) is { IsNone: false } recorded && recorded != header.LeaderEpoch;
+            if (header.BaseOffset < next || header.NextOffset > _frame.To || hasWrongEpoch || _chunk.CrcOf(position, header) != header.Crc)
+                return false;
+        }
+        return position == _frame.End;
     }
 
     private RecordBatchHeader? HeaderAt(long position) =>

@@ -193,7 +193,7 @@ public sealed class LogCleanerTests : ReplicaTest
             }
             log.Close(clean: true);
         }
-        var checkpoint = default(LogCheckpoint) with { Flushed = new(2 * SegmentRecords), HighWatermark = new(2 * SegmentRecords) };
+        var checkpoint = new LogCheckpoint { HighWatermark = new(2 * SegmentRecords) };
         return PartitionLog.Open(place, config, checkpoint, 0, NullLogger.Instance);
     }
 

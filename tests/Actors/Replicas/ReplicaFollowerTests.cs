@@ -263,7 +263,6 @@ public sealed class ReplicaFollowerTests : ReplicaTest
     /// <summary>Writes the replica's log before it is opened, and corrupts it.</summary>
     private void WriteLog(byte[] batches, int flippedBit)
     {
-        Logs.Disk.CreateDirectory("/data");
         var log = Logs.Open(Orders0, Orders, Kept);
         Assert.True(log.TryStageFromLeader(batches, nowMs: 0));
         log.WriteStaged(nowMs: 0);

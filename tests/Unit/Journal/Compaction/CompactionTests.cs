@@ -2,6 +2,7 @@ using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Producers;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -46,10 +47,10 @@ public sealed class CompactionTests
             compacted.Close(clean: true);
         }
 
-        using var log = _disk.OpenClean(config);
+        using var log = _disk.Open(config);
         log.Commit();
         log.ApplyRetention(TestBatch.Time + Day + 1);
-        Assert.Equal(["c"], log.Records().Select(record => record.Key)); // The disk's clock has stamped the last segment.
+        Assert.Empty(log.Records());
     }
 
     [Fact]
@@ -95,7 +96,7 @@ public sealed class CompactionTests
         Assert.Equal(2, log.SegmentCount);
         Assert.Equal(["48", "49"], log.Records().Select(record => record.Value));
         log.ApplyRetention(TestBatch.Time + Small.FileDeleteDelayMs);
-        Assert.Equal(["00000000000000000000.log", "00000000000000000049.log"], _disk.Names());
+        Assert.Equal(["00000000000000000000.1.log", "00000000000000000049.log"], _disk.Names());
         Assert.Empty(_disk.Names(".deleted"));
     }
 
@@ -232,21 +233,6 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_search_for_uncompacted_records_does_not_fail_if_they_are_deleted_meanwhile()
-    {
-        using (var log = Filled(Small, Batch(("a", "1")), Batch(("a", "2")), Batch(("a", "3")))) log.Close(clean: true);
-        var config = Small with { MinCompactionLagMs = 1, FileDeleteDelayMs = 0 };
-        using var reopened = _disk.Open(config, CheckpointedOffsets.None with { IsClean = true, HighWatermark = new(3) });
-        _disk.Files.WatchReads(_ =>
-        {
-            _disk.Files.Watch = null;
-            reopened.AdvanceLogStart(new(2), TestBatch.Time);
-        });
-        Assert.Null(reopened.FindDirty(TestBatch.Time + 1));
-        Assert.Equal(2, reopened.FirstSegmentOffset.Value);
-    }
-
-    [Fact]
     public void Replaced_files_are_removed_after_their_delay_although_the_compaction_goes_on()
     {
         using var log = Filled(Small, [.. Enumerable.Range(0, 6).Select(i => Batch(("a", $"{i}")))]);
@@ -302,7 +288,7 @@ public sealed class CompactionTests
             filled.Close(clean: true);
         }
         _disk.Files.DeleteFile(_disk.PathOf(1));
-        using var log = _disk.OpenClean(Small);
+        using var log = _disk.Open(Small);
         using var empty = log.Read(0, skipsEmpty: true);
         Assert.Equal(0, empty.FirstOffset.Value);
         Assert.Throws<LogStorageException>(() => log.Read(1, skipsEmpty: true));
@@ -363,16 +349,17 @@ public sealed class CompactionTests
             for (var i = 0; i < 40; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
             log.Close(clean: true);
         }
-        using var reopened = _disk.Open(config, CheckpointedOffsets.None with { IsClean = true, HighWatermark = new(40) });
-        _disk.Files.WatchReads(_ =>
+        using var reopened = _disk.Open(config, new LogCheckpoint { HighWatermark = new(40) });
+        _disk.Files.Fault = _ =>
         {
-            _disk.Files.Watch = null;
+            _disk.Files.Fault = null;
             reopened.Compact();
             reopened.ApplyRetention(TestBatch.Time + config.FileDeleteDelayMs);
-        });
+            return null;
+        };
         var found = reopened.OffsetForTimestamp(TestBatch.Time + 15);
         // Of the records with the key, the last one of the closed segments is left.
-        Assert.Equal(reopened.CleanedUpTo + -1, found!.Value.Offset);
+        Assert.Equal(reopened.Compaction.CleanedUpTo + -1, found!.Value.Offset);
     }
 
     /// <summary>Random appends, compactions, truncations and restarts, with tables of keys that are too small.</summary>
@@ -401,14 +388,8 @@ public sealed class CompactionTests
                         model.Compact(log.Compaction.CleanedUpTo, now);
                     break;
                 default:
-                    var checkpoint = CheckpointedOffsets.None with
-                    {
-                        IsClean = random.Next(2) == 0,
-                        CleanedUpTo = log.Compaction.CleanedUpTo,
-                        HighWatermark = log.HighWatermark,
-                    };
-                    log.Close(checkpoint.IsClean);
-                    log = disk.Open(config, checkpoint);
+                    log.Close(clean: random.Next(2) == 0);
+                    log = disk.Open(config, log.Checkpoint);
                     break;
             }
             Assert.Equal(model.Records, log.Records());

@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Tests.Unit.Journal.Support;
 using static ActorBroker.Tests.Unit.Journal.Support.Seeds;
 
@@ -6,7 +7,7 @@ namespace ActorBroker.Tests.Unit.Journal.Recovery;
 
 public sealed class TruncationTests
 {
-    private static readonly LogConfig Small = new() { SegmentBytes = 700, IndexIntervalBytes = 150 };
+    private static readonly LogConfig Small = new() { SegmentBytes = 700 };
 
     private readonly TestDisk _disk = new();
 
@@ -49,7 +50,7 @@ public sealed class TruncationTests
                 case 1:
                     var clean = random.Next(2) == 0;
                     log.Close(clean);
-                    log = disk.Open(Small, CheckpointedOffsets.None with { IsClean = clean, RecoveryPoint = log.RecoveryPoint });
+                    log = disk.Open(Small, new LogCheckpoint { Flushed = log.RecoveryPoint });
                     break;
                 case 2:
                     log.Flush();
@@ -95,7 +96,7 @@ public sealed class TruncationTests
         log.Append(TestBatch.Of(1, valueBytes: 99), epoch: 1);
         log.Flush();
         _disk.Files.CutPower();
-        using var again = _disk.Open(Small, CheckpointedOffsets.None with { RecoveryPoint = recoveryPoint });
+        using var again = _disk.Open(Small, new LogCheckpoint { Flushed = recoveryPoint });
         Assert.Equal(11, again.LogEndOffset.Value);
     }
 
