@@ -78,6 +78,11 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Assert.True(code == 1 && text.Contains($"broker {order[2]} supports 7", StringComparison.Ordinal), text);
         await ReplaceAsync(order[2], null);
 
+        // A conversion that wrote a wrong file would otherwise go unnoticed, because both releases repair it.
+        Assert.DoesNotContain(
+            cluster.Nodes.SelectMany(node => node.Process.AllLogs.Split('\n')),
+            line => line.Contains("corrupt", StringComparison.Ordinal) || line.Contains("rebuilding", StringComparison.Ordinal));
+
         await FinalizeAsync(cluster.Bootstrap);
         await load.UntilWrittenAsync();
         await AssertCannotStartAsync(cluster[order[0]].Process, old);
