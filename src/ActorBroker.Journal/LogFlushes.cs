@@ -43,7 +43,11 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
         _hasUnflushedNames |= hasCreatedFiles;
     }
 
-    public void Rolled() => _rolls++;
+    public void Rolled()
+    {
+        _rolls++;
+        _hasUnflushedNames = true;
+    }
 
     public void Truncated(Offset end) => Volatile.Write(ref _recoveryPoint, Math.Min(_recoveryPoint, end.Value));
 
@@ -59,6 +63,7 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
         var flush = new PendingFlush(log.Files, log.Directory, log.LogEndOffset)
         {
             Truncations = log.Truncations,
+            ClosesSegment = _rolls > 0,
             FlushesNames = _hasUnflushedNames && log.HasFolder,
         };
         foreach (var segment in unflushed)

@@ -98,9 +98,9 @@ public sealed partial class CorruptionTests
     }
 
     [Theory]
-    [InlineData(0, 20)]
-    [InlineData(30, 8192)]
-    public void A_write_that_a_power_cut_has_lost_is_repaired_if_it_was_committed(int within, int length)
+    [InlineData(0, 20, 101)]
+    [InlineData(30, 8192, 199)]
+    public void A_write_that_a_power_cut_has_lost_is_repaired_if_it_was_committed(int within, int length, long end)
     {
         using (var filled = _disk.Open()) filled.AppendMany(300);
         var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
@@ -111,7 +111,7 @@ public sealed partial class CorruptionTests
 
         using var log = _disk.Open(checkpoint: new LogCheckpoint { HighWatermark = new(300) });
 
-        Assert.Equal([(100, 101 + ((within + length - 1) / BatchBytes))], log.Corrupt());
+        Assert.Equal([(100, end)], log.Corrupt());
         Assert.Equal(300, log.LogEndOffset.Value);
     }
 
@@ -398,7 +398,8 @@ public sealed partial class CorruptionTests
     {
         using var log = Filled(25);
         log.Read(10).Dispose(); // The file stays open, so only its reads fail.
-        _disk.Files.Fault = path => path == _disk.PathOf(10) ? FaultyFileSystem.InputOutputError(path) : null;
+        var segment = _disk.PathOf(10);
+        _disk.Files.Fault = path => path == segment ? FaultyFileSystem.InputOutputError(path) : null;
         Assert.Equal(LogStorageFailure.Corrupt, Assert.Throws<LogStorageException>(() => log.Read(10)).Failure);
         log.Verify(new(10));
         Assert.Equal([(10, 20)], log.Corrupt());
