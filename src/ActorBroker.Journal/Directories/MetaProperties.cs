@@ -55,8 +55,9 @@ internal static class MetaProperties
     /// <param name="isOld">Writes the version of earlier releases.</param>
     public static void Write(ILogFileSystem files, string directory, DirectoryIdentity identity, bool isOld = false)
     {
+        var start = isOld ? OldStart : Start;
         var bytes = Encoding.UTF8.GetBytes(
-            $"{(isOld ? OldStart : Start)}cluster.id={identity.ClusterId}\nnode.id={identity.Broker}\ndirectory.id={identity.DirectoryId}\n");
+            $"{start}cluster.id={identity.ClusterId}\nnode.id={identity.Broker}\ndirectory.id={identity.DirectoryId}\n");
         if (!BytesOf(files, directory).AsSpan().SequenceEqual(bytes)) WholeFile.Write(files, PathIn(directory), bytes, durable: true);
     }
 

@@ -21,9 +21,7 @@ internal enum EnvelopeKind : byte
     VoterSnapshot = 10,
     Voters = 11,
     ForwardingProgress = 12,
-    LostReplicas = 13,
     ScrubSchedule = 14,
-    CompleteCopy = 15,
 }
 
 /// <summary>The wrapper of everything on disk that is not a record batch: a CRC-32C, the kind, the format version, the content's length,

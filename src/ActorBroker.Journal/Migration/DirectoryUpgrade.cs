@@ -44,10 +44,7 @@ internal sealed class DirectoryUpgrade(ILogFileSystem files, string directory, I
         var old = OldDirectoryFiles.Read(files, directory, logger);
         var logs = FindLogs();
         Log.Converting(logger, directory, logs.Count);
-        var converted = ConversionProgress.Run(
-            directory, logs,
-            log => new PartitionUpgrade(log, logger).Run(old.Offsets.GetValueOrDefault(log.Partition), old.ClosedInEpoch is not null),
-            logger);
+        var converted = ConversionProgress.Run(directory, logs, log => new PartitionUpgrade(log, logger).Run(old), logger);
 
         var entries = ImmutableDictionary.CreateBuilder<TopicPartition, PartitionEntry>();
         // The offsets of a partition that has lost its folder are the evidence of that loss.

@@ -13,6 +13,7 @@ namespace ActorBroker.Journal.Migration;
 internal sealed record OldDirectoryFiles
 {
     private const string CleanShutdown = ".kafka_cleanshutdown";
+    private const string BootId = ".boot-id";
     private const string GenerationFile = "generation";
     private const string RecoveryPoints = "recovery-point-offset-checkpoint";
     private const string HighWatermarks = "replication-offset-checkpoint";
@@ -29,7 +30,7 @@ internal sealed record OldDirectoryFiles
     private static readonly string[] Names =
     [
         CleanShutdown, GenerationFile, RecoveryPoints, HighWatermarks, LogStarts, Cleaned, Removed, NewerCopiesFile, LossesFile,
-        ".boot-id", "scrub-checkpoint",
+        BootId, "scrub-checkpoint",
     ];
 
     /// <inheritdoc cref="Superblock.Generation"/>
@@ -37,6 +38,10 @@ internal sealed record OldDirectoryFiles
 
     /// <inheritdoc cref="Superblock.ClosedInEpoch"/>
     public required long? ClosedInEpoch { get; init; }
+
+    /// <summary>True if the machine has not restarted since the logs were last recovered, so only their very last write can be
+    /// torn.</summary>
+    public bool IsSameBoot { get; private init; }
 
     public required IReadOnlyDictionary<TopicPartition, OldOffsets> Offsets { get; init; }
 
@@ -62,6 +67,7 @@ internal sealed record OldDirectoryFiles
                 ? NumberOf(number)
                 : null,
             ClosedInEpoch = files.FileExists(PathOf(CleanShutdown)) ? EpochIn(BytesOf(files, PathOf(CleanShutdown))) : null,
+            IsSameBoot = files.BootId == TextOf(files, PathOf(BootId)),
             Offsets = new[] { flushed, committed, starts, cleaned, removed }.SelectMany(file => file.Keys).Distinct().ToDictionary(
                 partition => partition,
                 partition => new OldOffsets(
@@ -103,7 +109,8 @@ internal sealed record OldDirectoryFiles
         if (Generation is { } generation)
             WriteText(files, PathOf(GenerationFile), string.Create(CultureInfo.InvariantCulture, $"{generation}\n{generation}\n"));
         if (ClosedInEpoch is { } epoch)
-            WriteText(files, PathOf(CleanShutdown), string.Create(CultureInfo.InvariantCulture, $$"""{"version":0,"brokerEpoch":{{epoch}}}"""));
+            WriteText(
+                files, PathOf(CleanShutdown), string.Create(CultureInfo.InvariantCulture, $$"""{"version":0,"brokerEpoch":{{epoch}}}"""));
 
         string PathOf(string name) => Path.Combine(directory, name);
 

@@ -24,12 +24,11 @@ internal sealed class PartitionUpgrade(LogPlace place, ILogger logger)
     public static bool IsUnwritten(ILogFileSystem files, string folder) => files.List(folder) is { Count: > 0 } all && all.All(
         file => OldPartitionFiles.IsOld(file.Name) || (file.Name == SegmentName.Of(Offset.Zero, SegmentName.Log) && file.LengthBytes == 0));
 
-    /// <param name="isClean">The last process closed the log cleanly, and so flushed all of it.</param>
     /// <returns>The log's entry in the superblock.</returns>
-    public LogCheckpoint Run(OldOffsets old, bool isClean)
+    public LogCheckpoint Run(OldDirectoryFiles directory)
     {
         var file = new ManifestFile(place);
-        var manifest = file.Read() ?? Convert(old, isClean);
+        var manifest = file.Read() ?? Convert(directory);
         if (!file.IsWhole && !IsUnwritten(_files, _folder))
         {
             _files.FlushDirectory(_folder);
@@ -38,8 +37,10 @@ internal sealed class PartitionUpgrade(LogPlace place, ILogger logger)
         return manifest.Checkpoint;
     }
 
-    private Manifest Convert(OldOffsets old, bool isClean)
+    private Manifest Convert(OldDirectoryFiles directory)
     {
+        var old = directory.Offsets.GetValueOrDefault(place.Partition);
+        var isClean = directory.ClosedInEpoch is not null;
         OldSwaps.Resolve(_files, _folder);
         DeleteDerivedFiles();
         var names = _files.List(_folder).ToDictionary(file => file.Name);
@@ -47,7 +48,7 @@ internal sealed class PartitionUpgrade(LogPlace place, ILogger logger)
         Offset? first = bases.Count > 0 ? bases[0] : null;
         var (epochs, savedStart) = OldEpochFile.Read(_files, _folder, names.Keys, old.LogStart, first);
         var snapshots = ConvertSnapshots();
-        // A clean stop also leaves a snapshot at the log's end.
+        // A clean stop flushes everything, and leaves a snapshot at the log's end.
         var flushed = Offset.Max(
             old.RecoveryPoint ?? (isClean ? snapshots.LastOrDefault() : Offset.Zero), OldPartitionFiles.ReadFlushedEnd(_files, _folder));
 
@@ -66,6 +67,7 @@ internal sealed class PartitionUpgrade(LogPlace place, ILogger logger)
             // An older copy of the folder is less compacted than the directory's checkpoint says.
             CleanedUpTo = Offset.Max(flushed, old.CleanedUpTo) > segments.End ? Offset.Zero : old.CleanedUpTo,
             StaleFrom = segments.StaleFrom,
+            Boot = directory.IsSameBoot ? Manifest.BootOf(_files) : 0,
             Epochs = segments.Epochs,
         };
     }

@@ -175,7 +175,8 @@ internal sealed partial class DataDirectories : IDataDirectories
     public void Record(MetadataVersion level)
     {
         foreach (var directory in _directories)
-            directory.Superblock.Edit(state => state.MetadataVersion < (short)level ? state with { MetadataVersion = (short)level } : state);
+            directory.Superblock.Edit(
+                state => state.MetadataVersion < (short)level ? state with { MetadataVersion = (short)level } : state);
     }
 
     /// <summary>Compares the directories with those of the broker's last registration.</summary>

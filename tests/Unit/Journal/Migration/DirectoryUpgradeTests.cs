@@ -149,6 +149,22 @@ public sealed class DirectoryUpgradeTests
         AssertIsReported(emptied, intact, segment.EndOffset + -1);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_bad_batch_that_was_never_flushed_is_a_torn_write_only_after_a_reboot(bool isSameBoot)
+    {
+        foreach (var name in (string[])[".kafka_cleanshutdown", "recovery-point-offset-checkpoint", "replication-offset-checkpoint"])
+            Files.DeleteFile(Path.Combine(Data, name));
+        Files.WriteAll(Path.Combine(Data, ".boot-id"), Encoding.UTF8.GetBytes(isSameBoot ? $"{Files.BootId}" : "another"));
+        var (path, position, _) = BatchesOf(Orders).Single(batch => batch.Header.BaseOffset.Value == 11);
+        Files.FlipBit(path, 8 * (position + RecordBatchHeader.SizeBytes));
+
+        using var directory = _old.Open();
+        var log = OpenLog(directory, Orders);
+        Assert.Equal((isSameBoot ? 20 : 11, isSameBoot), (log.LogEndOffset.Value, log.Damage.Contains(new(11))));
+    }
+
     [Fact]
     public void A_missing_folder_is_reported()
     {
