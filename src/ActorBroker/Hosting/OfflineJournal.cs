@@ -33,16 +33,17 @@ internal sealed class OfflineJournal : IDisposable
     /// <param name="directories">The broker's <c>log.dirs</c>.</param>
     /// <param name="intact">See <see cref="JournalRecovery"/>.</param>
     /// <exception cref="LogStorageException">The journal is in use, or can't be read.</exception>
-    /// <exception cref="InvalidDataException">The directories have no journal of a cluster, or none that can be recovered.</exception>
+    /// <exception cref="InvalidDataException">The directories have no journal, or none that can be recovered.</exception>
     public static OfflineJournal Open(
         ILogFileSystem files, IReadOnlyList<string> directories, IEnumerable<BrokerId> intact, TimeProvider time)
     {
-        var none = $"No cluster controller journal found in {string.Join(", ", directories)}. Specify the data directories of a voter.";
-        var directory = directories.FirstOrDefault(d => files.DirectoryExists(JournalIn(d))) ?? throw new InvalidDataException(none);
+        var none = $"No controller journal found in {string.Join(", ", directories)}. Specify the data directories of a voter.";
+        var directory = directories.FirstOrDefault(d => files.DirectoryExists(JournalIn(files, d)))
+            ?? throw new InvalidDataException(none);
         var broker = DirectoryOwnership.IdentityOf(files, directory)?.Broker ?? throw new InvalidDataException(none);
+        var folder = JournalIn(files, directory);
         var store = VoterStore.Open(
-            files.MakePrivate(JournalIn(directory)), JournalIn(directory),
-            () => time.GetUtcNow().ToUnixTimeMilliseconds(), NullLogger.Instance);
+            files.MakePrivate(folder), folder, () => time.GetUtcNow().ToUnixTimeMilliseconds(), NullLogger.Instance);
         OfflineJournal? opened = null;
         try
         {
@@ -72,6 +73,6 @@ internal sealed class OfflineJournal : IDisposable
 
     private static UInt128 NewDisk() => BitConverter.ToUInt128(Guid.NewGuid().ToByteArray());
 
-    private static string JournalIn(string directory) =>
-        ControllerStorage.JournalIn(Path.Combine(directory, DirectoryOwnership.MetadataFolder), isClustered: true);
+    private static string JournalIn(ILogFileSystem files, string directory) =>
+        ControllerStorage.FindJournal(files, Path.Combine(directory, DirectoryOwnership.MetadataFolder));
 }

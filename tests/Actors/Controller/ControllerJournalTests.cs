@@ -316,13 +316,13 @@ public class ControllerJournalTests : TestKit
         Allocate(controller);
         Stop(controller);
         StopVoter(Voters[1]);
+        VoterStore.Open(_files, "2", static () => 0, _log).Abandon(); // As after a crash.
         using (var log = _files.Open("2/entries-0/00000000000000000000.log", LogFileMode.OpenExisting))
             log.Write([0, 0, 0, 0, 0, 0, 0, 9, 1, 2, 3], log.LengthBytes);
-        _files.DeleteFile("2/.kafka_cleanshutdown");
         StartVoter(Voters[1]);
         StopVoter(Voters[2]);
         Allocate(Start(1));
-        Assert.False(_log.Has("is unreadable"));
+        Assert.False(_log.Has("is unreadable") || _log.Has("it will be repaired") || _log.Has("is damaged"));
     }
 
     [Fact]

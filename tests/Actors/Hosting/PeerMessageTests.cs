@@ -49,6 +49,27 @@ public class PeerMessageTests() : Akka.TestKit.Xunit2.TestKit(Reference.Document
     }
 
     [Fact]
+    public void The_tagged_fields_of_a_journal_repair_have_golden_bytes()
+    {
+        var from = new CandidateId(new(1), 2);
+        var voter = new VoterInfo(new(3), 4, 5, IsConfirmed: true, new(6));
+        var damage = new VoterDamage(new(7), new(8), new(9), new(new(new(10), new(11)), IsExact: true));
+        IQuorumMessage[] messages =
+        [
+            new QuorumRequest.Vote(from, new(12), 13) { KnowsDamage = true },
+            new QuorumRequest.Fetch(from, new(12), 13, new(14), 15) { KnowsDamage = true },
+            new QuorumRequest.Append(from, new(12), 13, 5, new(14), new(10), [], new(15)) { ChecksumBefore = 16 },
+            new QuorumResponse.Voted(voter, new(12), 13, new(new(10), new(14)), null) { Damage = damage },
+            new QuorumResponse.Fetched(voter, new(12), 13, null, new(8), [QuorumEntry.Corrupt(new(10))]) { Damage = damage },
+            new QuorumResponse.Appended(voter, new(12), 13, new(14)) { Damage = damage with { LostTail = null } },
+            new QuorumResponse.Installing(voter, new(12), 13, new(14), 15) { Damage = damage },
+            new QuorumResponse.Diverged(voter, new(12), 13, new(8)) { Damage = damage },
+        ];
+        var missing = messages.Select(LineOf).Where(line => !Lines.Any(known => known.Split(' ')[2] == line.Split(' ')[2])).ToList();
+        Assert.True(missing.Count == 0, $"Add these lines to {Golden}:\n{string.Join('\n', missing)}");
+    }
+
+    [Fact]
     public void The_lagging_targets_of_a_position_reach_its_coordinator_and_return()
     {
         LaggingTarget[] lagging = [new(new(1), new(2)), new(new(3), new(4))];

@@ -2,6 +2,7 @@ using ActorBroker.Configuration;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Recovery;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Logs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -31,6 +32,9 @@ public sealed class LogCleanerTests : ReplicaTest
 
     private PartitionLog TheLog => Assert.Single(Logs.Opened);
 
+    private static bool IsRewritten(string path) =>
+        SegmentName.TryParseId(Path.GetFileName(path), out var id, out var suffix) && id.Serial > 0 && suffix == SegmentName.Log;
+
     [Fact]
     public async Task Appends_and_reads_are_answered_while_a_log_is_compacted()
     {
@@ -40,7 +44,7 @@ public sealed class LogCleanerTests : ReplicaTest
         var mayEnd = new ManualResetEventSlim();
         Logs.Disk.FailFlush = path =>
         {
-            if (!path.EndsWith(".log.cleaned", StringComparison.Ordinal)) return false;
+            if (!IsRewritten(path)) return false;
             begins.TrySetResult();
             mayEnd.Wait(MaxWait);
             return false;
@@ -99,7 +103,7 @@ public sealed class LogCleanerTests : ReplicaTest
         var replica = await AssignAsync(Assignment(Compacted));
         await FillAsync(replica, batches: 100);
         var attempts = 0;
-        Logs.Disk.Fault = path => path.EndsWith(".cleaned", StringComparison.Ordinal) && ++attempts > 0
+        Logs.Disk.Fault = path => IsRewritten(path) && ++attempts > 0
             ? new IOException("No space left on device", 28)
             : null;
         StartCleaner();
@@ -138,7 +142,7 @@ public sealed class LogCleanerTests : ReplicaTest
     {
         var replica = await AssignAsync(Assignment(Compacted));
         await FillAsync(replica, batches: 100);
-        Logs.Disk.Fault = path => path.EndsWith(".cleaned", StringComparison.Ordinal) ? new IOException("Too many open files", 24) : null;
+        Logs.Disk.Fault = path => IsRewritten(path) ? new IOException("Too many open files", 24) : null;
         var clock = new TestClock();
         var lines = new LogLines();
         StartCleaner(Parts with { Time = clock, Log = lines });

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using ActorBroker.Journal;
+using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
@@ -19,10 +21,10 @@ public sealed class DiskWaitTests : ReplicaTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task No_serving_thread_reads_a_cold_segment_or_its_index(bool onlyCommitted)
+    public async Task No_serving_thread_reads_a_cold_segment_or_its_frames(bool onlyCommitted)
     {
-        var replica = await AssignAsync(Assignment(Kept with { SegmentBytes = 2000 }));
-        for (var i = 0; i < 60; i++) await Append(replica, TestAppend.Of(1));
+        var replica = await AssignAsync(Assignment(Kept with { SegmentBytes = 1 << 20 }));
+        for (var i = 0; i < 150; i++) await Append(replica, TestAppend.Of(1, valueBytes: Frame.FullBytes));
         var loadedByServingThread = new ConcurrentDictionary<string, bool>();
         Logs.Disk.WatchReads(path =>
         {
@@ -35,7 +37,7 @@ public sealed class DiskWaitTests : ReplicaTest
         read.OnlyCommitted = onlyCommitted;
         Assert.Equal(new Offset(10), (await Read(replica, read)).Range!.FirstOffset);
         read.Release();
-        Assert.Equal([".index", ".log"], loadedByServingThread.Keys.Select(Path.GetExtension).Order());
+        Assert.Equal([".frames", ".log"], loadedByServingThread.Keys.Select(Path.GetExtension).Order());
         Assert.DoesNotContain(true, loadedByServingThread.Values);
     }
 
@@ -73,7 +75,7 @@ public sealed class DiskWaitTests : ReplicaTest
     }
 
     [Fact]
-    public async Task No_serving_thread_writes_the_file_of_leader_epochs()
+    public async Task No_serving_thread_writes_the_manifest_for_a_new_leader_epoch()
     {
         var replica = await AssignAsync();
         var writes = WatchWrites(static () => { });
@@ -116,6 +118,11 @@ public sealed class DiskWaitTests : ReplicaTest
         var queue = new DiskQueue(System.Dispatchers.Lookup(ReplicaDispatchers.Log), maxThreads: 1, TimeProvider.System);
         using var bulk = Logs.Open(new("bulk", 0), new(8), Kept);
         using var quiet = Logs.Open(Orders0, Orders, Kept);
+        foreach (var log in new[] { bulk, quiet })
+        {
+            var append = TestAppend.Of(1);
+            log.Append(append.Batch, append.Header, Epoch.Zero, nowMs: 0);
+        }
         var mayEnd = new ManualResetEventSlim();
         Logs.Disk.FailFlush = path => path.Contains("bulk", StringComparison.Ordinal) && !mayEnd.Wait(MaxWait);
         var slow = bulk.BeginFlush();

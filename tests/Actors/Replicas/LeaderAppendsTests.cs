@@ -62,7 +62,7 @@ public sealed class LeaderAppendsTests : TestKit
     public void A_failed_flush_takes_the_replica_offline_and_the_append_stays_unanswered_until_it_is_refused()
     {
         _disk.PartitionLog!.Config = LogConfig.Default with { FlushMessages = 1 };
-        _directories.Disk.FailFlush = _ => true;
+        _directories.Disk.FailFlush = path => path.EndsWith(".log", StringComparison.Ordinal);
         var appends = Lead();
         var append = TestAppend.Of(1);
         appends.Add(append);

@@ -46,7 +46,7 @@ public sealed class ReplicaActorTests : ReplicaTest
     {
         var replica = await AssignAsync();
         Assert.True(Replicas.TryFind("orders", 0, out var found));
-        Logs.Disk.Fault = path => path.Contains("leader-epoch", StringComparison.Ordinal) ? new IOException("Too many open files") : null;
+        Logs.Disk.Fault = path => path.Contains("manifest", StringComparison.Ordinal) ? new IOException("Too many open files") : null;
         replica.Tell(Assignment(epoch: new Epoch(1)), ActorRefs.NoSender);
         Assert.Equal(ErrorCode.KafkaStorageError, (await Append(replica, TestAppend.Of(1))).Error);
         Logs.Disk.Fault = null;

@@ -238,7 +238,9 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
             ? new QuorumVoter(_parts.Self, _parts.NewDisk(), _parts.Limits) { HadCorruptJournal = hadCorruptJournal }
             : new QuorumVoter(_parts.Self, stored, _parts.NewDisk, _parts.Limits) { HadCorruptJournal = hadCorruptJournal };
         if (_parts.OpenFailed is not null && (voter.Damage?.ToString() ?? voter.Forgotten) is { } damage)
-            throw new InvalidDataException($"The controller journal in {_parts.Folder} has no other copy, and {damage}.");
+            throw new InvalidDataException(
+                $"The controller journal in {_parts.Folder} has no other copy, and {damage}. Restore the data directories from a backup, "
+                + "or see what would be lost by running: actorbroker cluster recover");
         LogState(stored, voter);
         _isConfirmed = voter.Meta.IsConfirmed;
         return voter;
