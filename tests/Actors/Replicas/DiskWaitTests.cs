@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorBroker.Journal;
-using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Segments;
