@@ -53,7 +53,7 @@ internal sealed class UntaggedBatches
         var following = successor?.BaseOffset ?? (end == _frame.End ? _frame.To : Offset.None);
         // Without any record, a batch between two gaps is what compaction leaves. A digest that does not match may be about this batch.
         var fitsGap = _frame.Kind == FrameKind.Unknown && successor?.BaseOffset > header.NextOffset && position != _overlapping;
-        if (continues || following == header.NextOffset || header.NextOffset == _knownEnd || fitsGap)
+        if (continues || following == header.NextOffset || (successor is null && header.NextOffset == _knownEnd) || fitsGap)
         {
             _epoch = header.LeaderEpoch;
             _afterIncomplete = null;

@@ -149,7 +149,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         }
         if (segment.Aborts is not { } aborts) return;
         var isShort = _folder.BytesOf(segment.Id, SegmentName.Aborts) < (long)aborts.Count * AbortFile.EntryBytes;
-        if (isShort || (_unsealed.Contains(segment) && aborts.TryRead(aborts.Count - 1) is null)) _damage.MarkStale(segment.BaseOffset);
+        var mayBeTorn = segment.EndOffset >= _known.Flushed; // The file is flushed only after its segment is closed.
+        if (isShort || (mayBeTorn && aborts.Intact().Count < aborts.Count)) _damage.MarkStale(segment.BaseOffset);
     }
 
     /// <summary>Only an outdated manifest lacks an epoch that the frames have.</summary>

@@ -164,6 +164,7 @@ public sealed class TransactionTests
         {
             Assert.True(log.TryReadCommitted(next, stable, maxBytes, minOneBatch: true, out var range, out var transactions));
             using var reading = range;
+            Assert.False(range.IsEmpty);
             var aborted = new Queue<AbortedTransaction>(transactions);
             var aborting = new HashSet<long>();
             foreach (var (header, bytes) in TestBatch.Split(range.ToArray()))
