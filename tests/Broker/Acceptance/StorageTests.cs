@@ -7,7 +7,7 @@ using ActorBroker.Tests.Broker.Kafka;
 
 namespace ActorBroker.Tests.Broker.Acceptance;
 
-/// <summary>The files of a partition: segments, indexes and retention.</summary>
+/// <summary>The files of a partition: segments, frames and retention.</summary>
 public sealed class StorageTests : AcceptanceTest
 {
     private const long Hour = 3_600_000;
@@ -40,15 +40,16 @@ public sealed class StorageTests : AcceptanceTest
     }
 
     [Fact]
-    public async Task Indexes_are_sparse_and_agree_with_the_log()
+    public async Task Frames_are_sparse_and_agree_with_the_log()
     {
-        await Client.CreateAsync("t", 1, ("index.interval.bytes", "1000"));
+        await Client.CreateAsync("t", 1);
         for (var i = 0; i < 100; i++) await Client.ProduceAsync("t", 0, TestBatch.At(1_000 + i, new string('x', 100)));
         await StopAsync();
         var log = File("00000000000000000000.log");
-        Assert.InRange(SegmentDump.OffsetEntries(_disk, File("00000000000000000000.index")).Count, 10, 20);
-        Assert.InRange(SegmentDump.TimeEntries(_disk, File("00000000000000000000.timeindex")).Count, 10, 20);
-        Assert.Empty(SegmentDump.VerifyIndexes(_disk, log));
+        var frames = SegmentDump.Frames(_disk, File("00000000000000000000.frames")).Select(frame => frame!.Value).ToList();
+        Assert.Equal([16, 32, 48, 64, 80, 96, 100], frames.Select(frame => frame.To.Value));
+        using (var segment = _disk.Open(log, LogFileMode.ReadExisting))
+            Assert.Empty(frames.SelectMany(frame => SegmentDump.Mismatches(segment, frame)));
         var position = 0L;
         foreach (var (batch, offset) in SegmentDump.Batches(_disk, log).Select((b, i) => (b, i)))
         {
@@ -60,20 +61,20 @@ public sealed class StorageTests : AcceptanceTest
 
     /// <summary>Otherwise each record would need a second write.</summary>
     [Fact]
-    public async Task The_broker_writes_index_entries_in_blocks()
+    public async Task With_write_caching_the_broker_writes_frames_in_blocks()
     {
-        await Client.CreateAsync("t", 1, ("index.interval.bytes", "1"));
-        for (var blocks = 1; blocks <= 3; blocks++)
-        {
-            for (var i = 0; i < 520; i++) await Client.ProduceAsync("t", 0, "x");
-            Assert.Equal(blocks * 512 * 8, new FileInfo(File("00000000000000000000.index")).Length);
-        }
+        await Client.CreateAsync("t", 1, ("write.caching", "true"));
+        var frames = File("00000000000000000000.frames");
+        for (var i = 0; i < 1000; i++) await Client.ProduceAsync("t", 0, "x");
+        Assert.Equal(0, new FileInfo(frames).Length);
+        for (var i = 0; i < 100; i++) await Client.ProduceAsync("t", 0, "x");
+        Assert.Equal(65 * 128, new FileInfo(frames).Length);
     }
 
     [Fact]
     public async Task ListOffsets_returns_the_first_record_at_or_after_a_timestamp()
     {
-        await Client.CreateAsync("t", 1, ("index.interval.bytes", "0"), ("segment.bytes", "1000"));
+        await Client.CreateAsync("t", 1, ("segment.bytes", "1000"));
         for (var i = 0; i < 100; i++) await Client.ProduceAsync("t", 0, TestBatch.At(1_000 + (10 * i), $"{i}"));
         for (var i = 0; i < 100; i++)
         {
@@ -101,21 +102,6 @@ public sealed class StorageTests : AcceptanceTest
         await Client.CreateAsync("t", 1);
         var asked = new ListOffsetsRequest { Topics = [new("t", [new(0, Epoch.None, timestamp)])] };
         Assert.Equal(expected, (await Client.AskAsync(asked, version)).Topics[0].Partitions[0].ErrorCode);
-    }
-
-    [Fact]
-    public async Task Half_the_index_interval_doubles_the_entries()
-    {
-        await RestartAsync(("log.index.interval.bytes", "2000"));
-        await Client.CreateAsync("wide", 1, ("index.interval.bytes", "4000"));
-        await Client.CreateAsync("narrow", 1);
-        foreach (var topic in new[] { "wide", "narrow" })
-            for (var i = 0; i < 400; i++) await Client.ProduceAsync(topic, 0, "x");
-        await StopAsync();
-        var wide = EntriesOf("wide-0");
-        var narrow = EntriesOf("narrow-0");
-        Assert.InRange(wide, 5, 20);
-        Assert.InRange(narrow, (2 * wide) - 2, (2 * wide) + 2);
     }
 
     [Fact]
@@ -234,6 +220,4 @@ public sealed class StorageTests : AcceptanceTest
 
     private IEnumerable<string> FilesOf(string partition, string pattern) =>
         Directory.GetFiles(Path.Combine(Folder, partition), pattern).Order();
-
-    private int EntriesOf(string partition) => SegmentDump.OffsetEntries(_disk, FilesOf(partition, "*.index").Single()).Count;
 }

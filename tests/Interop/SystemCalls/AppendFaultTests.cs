@@ -14,11 +14,11 @@ public sealed class AppendFaultTests(FaultyBroker broker) : IClassFixture<Faulty
     [InlineData(FaultyCall.Flush, Errno.EIO, FaultMode.Once, "/*.log")]
     [InlineData(FaultyCall.Flush, Errno.ENOSPC, FaultMode.Once, "/*.log")]
     [InlineData(FaultyCall.Flush, Errno.EROFS, FaultMode.Once, "/*.log")]
-    [InlineData(FaultyCall.Flush, Errno.ENOSPC, FaultMode.Once, "/flushed-offset")]
+    [InlineData(FaultyCall.Flush, Errno.ENOSPC, FaultMode.Once, "/*.frames")]
     [InlineData(FaultyCall.Open, Errno.EIO, FaultMode.Always, "/*.log")]
     [InlineData(FaultyCall.Open, Errno.EROFS, FaultMode.Always, "/*.log")]
-    [InlineData(FaultyCall.Rename, Errno.EIO, FaultMode.Always, "/*.snapshot")]
-    [InlineData(FaultyCall.Rename, Errno.EROFS, FaultMode.Always, "/*.snapshot")]
+    [InlineData(FaultyCall.Rename, Errno.EIO, FaultMode.Always, "/*.producers")]
+    [InlineData(FaultyCall.Rename, Errno.EROFS, FaultMode.Always, "/*.producers")]
     [InlineData(FaultyCall.FlushDirectory, Errno.EIO, FaultMode.Once, "")]
     [InlineData(FaultyCall.FlushDirectory, Errno.ENOSPC, FaultMode.Once, "")]
     [InlineData(FaultyCall.FlushDirectory, Errno.EROFS, FaultMode.Once, "")]
@@ -39,7 +39,7 @@ public sealed class AppendFaultTests(FaultyBroker broker) : IClassFixture<Faulty
     [InlineData(FaultyCall.Write, FaultMode.Always, "/*.log")]
     [InlineData(FaultyCall.Write, FaultMode.Torn, "/*.log")]
     [InlineData(FaultyCall.Open, FaultMode.Always, "/*.log")]
-    [InlineData(FaultyCall.Rename, FaultMode.Always, "/*.snapshot")]
+    [InlineData(FaultyCall.Rename, FaultMode.Always, "/*.producers")]
     public async Task A_full_disk_fails_writes_until_there_is_room(FaultyCall call, FaultMode mode, string files)
     {
         var ledger = await broker.BeginAsync(TinySegments);

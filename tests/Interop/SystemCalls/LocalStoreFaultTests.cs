@@ -13,7 +13,7 @@ public sealed class LocalStoreFaultTests(SharedBroker broker) : IClassFixture<Sh
     [InlineData(FaultyCall.Flush, Errno.EIO, FaultMode.Once, "/*.log")]
     [InlineData(FaultyCall.Flush, Errno.ENOSPC, FaultMode.Once, "/*.log")]
     [InlineData(FaultyCall.Open, Errno.EROFS, FaultMode.Always, "/*.log")]
-    [InlineData(FaultyCall.Rename, Errno.EIO, FaultMode.Always, "/*.snapshot")]
+    [InlineData(FaultyCall.Rename, Errno.EIO, FaultMode.Always, "/*.producers")]
     [InlineData(FaultyCall.FlushDirectory, Errno.EIO, FaultMode.Always, "")]
     public async Task A_disk_error_fails_the_send_and_the_other_records_are_forwarded(
         FaultyCall call, Errno error, FaultMode mode, string files)

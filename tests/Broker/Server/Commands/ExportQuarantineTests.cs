@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Commands;
 using ActorBroker.Tests.Broker.Server.Support;
@@ -88,7 +89,7 @@ public sealed class ExportQuarantineTests : IDisposable
     private void Write(string partition, long offset, params byte[][] batches)
     {
         var folder = Directory.CreateDirectory(Path.Combine(_data, partition, "quarantine", "2000")).FullName;
-        File.WriteAllBytes(Path.Combine(folder, SegmentName.Of(new(offset), SegmentName.Log)), [.. batches.SelectMany(batch => batch)]);
+        File.WriteAllBytes(Path.Combine(folder, SegmentName.Of(new Offset(offset), SegmentName.Log)), [.. batches.SelectMany(batch => batch)]);
     }
 
     private static byte[] Batch(long offset, long producer = -1)

@@ -1,10 +1,13 @@
 using System.Buffers.Binary;
 using ActorBroker.Core.Groups.Records;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Commands;
 using ActorBroker.Tests.Broker.Server.Support;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Broker.Server.Commands;
 
@@ -113,35 +116,55 @@ public sealed class LogDumpTests : IDisposable
     }
 
     [Fact]
-    public async Task Index_entries_are_checked_against_the_segment()
+    public async Task Frames_are_checked_against_the_segment()
     {
-        var first = Batch(0, CompressionCodec.None, "one");
-        Write(".log", [.. first, .. Batch(1, CompressionCodec.None, "two", "three")]);
-        var index = new byte[24]; // the last entry is zeros, as in a preallocated file
-        BinaryPrimitives.WriteInt32BigEndian(index, 2);
-        BinaryPrimitives.WriteInt32BigEndian(index.AsSpan(4), first.Length);
-        var (exit, io) = await TestIo.RunAsync("", "log", "dump", Write(".index", index));
+        var frames = Path.Combine(WriteLog(), new string('0', 20) + ".frames");
+        var (exit, io) = await TestIo.RunAsync("", "log", "dump", frames);
         Assert.Equal(ExitCode.Ok, exit);
-        Assert.Equal($"offset: 2 position: {first.Length}", io.Lines[1]);
+        Assert.Matches("^offset: 0 nextOffset: 2 position: 0 size: [0-9]+ batches: 2 leaderEpoch: 3 ", io.Lines[1]);
         Assert.Equal(2, io.Lines.Length);
 
-        BinaryPrimitives.WriteInt32BigEndian(index, 1);
-        (exit, io) = await TestIo.RunAsync("", "log", "dump", Write(".index", index));
+        using (var segment = File.OpenHandle(Path.ChangeExtension(frames, ".log"), access: FileAccess.Write))
+            RandomAccess.Write(segment, new byte[] { 64 }, fileOffset: 7); // No CRC of Kafka's covers the offset.
+        (exit, io) = await TestIo.RunAsync("", "log", "dump", frames);
         Assert.Equal(ExitCode.Failed, exit);
-        Assert.Contains("mismatch", io.Out, StringComparison.Ordinal);
+        Assert.Contains("mismatch: offsets 0 to 0 are corrupt", io.Out, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Producers_of_a_snapshot_are_shown()
+    [Theory]
+    [InlineData("00000000000000000002.producers", "producerId: 7 producerEpoch: 1")]
+    [InlineData("00000000000000000000.aborts", "producerId: 7 firstOffset: 0 lastOffset: 1 lastStableOffset: 2")]
+    [InlineData("manifest.2", "leaderEpoch: 3 startOffset: 0")]
+    public async Task The_other_files_of_a_partition_are_shown_unless_they_are_corrupt(string name, string shown)
     {
-        var file = Write(".snapshot", ProducerSnapshot.Write([new(7, 1, 9, new(100), 3, 1000, 0, Offset.None)]));
+        var file = Path.Combine(WriteLog(), name);
         var (exit, io) = await TestIo.RunAsync("", "log", "dump", file);
         Assert.Equal(ExitCode.Ok, exit);
-        Assert.Contains("producerId: 7 producerEpoch: 1", io.Out, StringComparison.Ordinal);
-        Assert.Contains("lastSequence: 9 lastOffset: 100", io.Out, StringComparison.Ordinal);
+        Assert.Contains(shown, io.Out, StringComparison.Ordinal);
+
+        using (var corrupt = File.OpenHandle(file, access: FileAccess.Write)) RandomAccess.Write(corrupt, new byte[] { 255 }, fileOffset: 12);
+        (exit, io) = await TestIo.RunAsync("", "log", "dump", file);
+        Assert.Equal(ExitCode.Failed, exit);
+        Assert.Contains("corrupt", io.Out, StringComparison.Ordinal);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    /// <returns>The folder of a log with an aborted transaction.</returns>
+    private string WriteLog()
+    {
+        var place = new LogPlace(PhysicalFileSystem.Instance, Path.Combine(_folder, "orders-0"), new("orders", 0), new(1));
+        using var log = PartitionLog.Open(place, LogConfig.Default, default, nowMs: 1000, NullLogger.Instance);
+        using var record = new RecordBatchBuilder(new() { ProducerId = 7, ProducerEpoch = 1, BaseSequence = 0, IsTransactional = true });
+        record.Append(1000, default, "value"u8.ToArray());
+        foreach (var batch in (byte[][])[record.Build(), new ControlRecord(ControlRecordType.Abort, 0).ToBatch(1000, 7, 1)])
+        {
+            RecordBatchHeader.TryRead(batch, out var header);
+            log.Append(batch, header, new(3), nowMs: 1000);
+        }
+        log.Close(clean: true);
+        return place.Directory;
+    }
 
     private string Write(string suffix, byte[] bytes)
     {
