@@ -29,7 +29,8 @@ internal static class LogAppending
         {
             if (leaderEpoch < log.Epochs.Latest)
                 throw new ArgumentException(
-                    $"{log.Partition}: a batch with leader epoch {leaderEpoch} can't follow epoch {log.Epochs.Latest}", nameof(leaderEpoch));
+                    $"{log.Partition}: a batch with leader epoch {leaderEpoch} can't follow epoch {log.Epochs.Latest}",
+                    nameof(leaderEpoch));
             var placed = header with { BaseOffset = log.NextOffset, LeaderEpoch = leaderEpoch };
             RecordBatchPatch.AssignOffset(batch.Span, placed.BaseOffset, leaderEpoch);
             var isLogAppendTime = log.Config.TimestampType == TimestampType.LogAppendTime && !log.Config.IsMirrored;
@@ -51,7 +52,8 @@ internal static class LogAppending
             var bytes = 0;
             foreach (var batch in new RecordBatches(batches.Span))
             {
-                if (batch.Header.BaseOffset < next || batch.Header.LeaderEpoch < epoch || !batch.Header.Fits(batch.Bytes.Length)) return false;
+                if (batch.Header.BaseOffset < next || batch.Header.LeaderEpoch < epoch || !batch.Header.Fits(batch.Bytes.Length))
+                    return false;
                 if (batch.Header.Crc != RecordBatchHeader.ComputeCrc(batch.Bytes)) return false;
                 next = batch.Header.NextOffset;
                 epoch = batch.Header.LeaderEpoch;

@@ -11,7 +11,8 @@ internal static class LogCompacting
     extension(PartitionLog log)
     {
         /// <summary>The <see cref="CompactionProgress.Finished"/> records, if the config lets compaction remove them.</summary>
-        public FinishedRecords? Finished => log.Config is { CompactsFinished: true, DeletesConsumed: true } ? log.Compaction.Finished : null;
+        public FinishedRecords? Finished =>
+            log.Config is { CompactsFinished: true, DeletesConsumed: true } ? log.Compaction.Finished : null;
 
         /// <summary>Returns whether <c>max.compaction.lag.ms</c> or the finished records demand that the maintenance closes the active
         /// segment. On a quiet topic no append does so. Any thread may call it.</summary>
@@ -46,8 +47,8 @@ internal static class LogCompacting
             var due = log.Finished is { } finished
                 ? PinnedSegments.Due(segments, finished, stable, log.Config, nowMs)
                 : CompactionPolicy.Due(
-                    segments.All, Offset.Max(progress.CleanedUpTo, log.LogStartOffset), stable, pending.AreDue(removable, nowMs), log.Config,
-                    nowMs);
+                    segments.All, Offset.Max(progress.CleanedUpTo, log.LogStartOffset), stable, pending.AreDue(removable, nowMs),
+                    log.Config, nowMs);
             return due is { } range ? range with { Truncations = truncations, RemovableBelow = removable } : null;
         }
 
@@ -66,7 +67,8 @@ internal static class LogCompacting
             log.Swap(first, sources.Length, compacted.Segment, compacted.CleanedUpTo, nowMs);
             if (compacted.CleanedUpTo is not null) log.Compaction.PendingRemovals = compacted.PendingRemovals;
             if (log.Config.CompactsFinished) log.Guarded("Removing replaced segments of", () => log.Deleted.UnlinkDue(nowMs));
-            Log.Compacted(log.Logger, compacted.Segment.Path, sources.Length, sources.Sum(old => old.SizeBytes), compacted.Segment.SizeBytes);
+            Log.Compacted(
+                log.Logger, compacted.Segment.Path, sources.Length, sources.Sum(old => old.SizeBytes), compacted.Segment.SizeBytes);
             return true;
         }
 

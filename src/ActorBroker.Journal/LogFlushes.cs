@@ -35,7 +35,8 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
 
     /// <summary>True if <c>flush.messages</c>, <c>flush.ms</c> or a closed segment requires a flush.</summary>
     public bool IsDue(long nowMs) =>
-        _rolls > 0 || (UnflushedRecords > 0 && (UnflushedRecords >= log.Config.FlushMessages || nowMs - _lastFlushMs >= log.Config.FlushMs));
+        _rolls > 0
+        || (UnflushedRecords > 0 && (UnflushedRecords >= log.Config.FlushMessages || nowMs - _lastFlushMs >= log.Config.FlushMs));
 
     public void Written(long bytes, bool hasCreatedFiles)
     {

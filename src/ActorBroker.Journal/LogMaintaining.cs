@@ -63,7 +63,8 @@ internal static class LogMaintaining
     private static RetentionOutcome DeleteExpired(PartitionLog log, long nowMs, long expiryMs, RetentionHold hold)
     {
         var segments = log.Segments.All;
-        var (count, reason) = RetentionPolicy.Expired(segments, log.LogStartOffset, log.LogEndOffset, log.HighWatermark, log.Config, expiryMs);
+        var (count, reason) = RetentionPolicy.Expired(
+            segments, log.LogStartOffset, log.LogEndOffset, log.HighWatermark, log.Config, expiryMs);
         // The age of a corrupt segment may say nothing about the records that it lacks, and the log start would delete them everywhere.
         while (reason == RetentionReason.Age && count > 0 && count < segments.Length
             && log.Damage.Overlaps(new(segments[count - 1].BaseOffset, segments[count].BaseOffset)))

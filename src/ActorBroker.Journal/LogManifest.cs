@@ -62,7 +62,7 @@ internal sealed class LogManifest(PartitionLog log, ManifestFile file, Manifest?
             StaleFrom = log.Damage.StaleFrom,
             Boot = Manifest.BootOf(log.Files),
             Epochs = log.Epochs.TruncatedTo(end),
-            Segments = [.. segments.All.Select(segment => new ListedSegment(segment.Id, segment == segments.Active ? null : segment.Frames.View))],
+            Segments = [.. segments.All.Select(each => new ListedSegment(each.Id, each == segments.Active ? null : each.Frames.View))],
         };
         Invalidate();
         if (!HasFolder)

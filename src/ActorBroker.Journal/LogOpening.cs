@@ -54,7 +54,8 @@ internal static class LogOpening
         log.UnlessDiskIsFull(() =>
         {
             if (log.Segments.Active.HasFiles) log.Segments.Active.WriteOut();
-            if (log.Transactions.Snapshots.Latest < log.LogEndOffset) log.Transactions.WriteSnapshot(log.LogEndOffset, log.Producers.ToSnapshot());
+            if (log.Transactions.Snapshots.Latest < log.LogEndOffset)
+                log.Transactions.WriteSnapshot(log.LogEndOffset, log.Producers.ToSnapshot());
             log.Manifest.Save();
         });
     }

@@ -159,7 +159,8 @@ internal static class LogReading
     {
         var from = log.LogStartOffset;
         if (segment.HighestTimestampMs < timestampMs || segment.EndOffset <= from) return null;
-        using var walk = new SegmentWalk(log, segment, from > segment.BaseOffset ? FrameKey.Of(from) : FrameKey.OfTimestamp(timestampMs), 0);
+        using var walk = new SegmentWalk(
+            log, segment, from > segment.BaseOffset ? FrameKey.Of(from) : FrameKey.OfTimestamp(timestampMs), 0);
         var batches = walk.Batches;
         batches.SkipsPayloads = true;
         while (true)
@@ -194,7 +195,8 @@ internal static class LogReading
         {
             using var records = RecordBatchReader.Open(batch, MaxDecompressedBytes);
             foreach (var record in records)
-                if (record.TimestampMs >= timestampMs && record.Offset >= from) return new(record.Offset, record.TimestampMs, header.LeaderEpoch);
+                if (record.TimestampMs >= timestampMs && record.Offset >= from)
+                    return new(record.Offset, record.TimestampMs, header.LeaderEpoch);
             return null;
         }
         catch (RecordFormatException)

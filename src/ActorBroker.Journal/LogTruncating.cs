@@ -54,7 +54,9 @@ internal static class LogTruncating
             var segment = kept.Active;
             var end = segment.Truncate(Offset.Min(offset, segment.EndOffset), log.Epochs, Corrupt, (position, end) =>
             {
-                var folder = quarantines ? BeginQuarantine(log, end, nowMs, to => log.Quarantine.CopyTail(to, segment, position, end)) : null;
+                var folder = quarantines
+                    ? BeginQuarantine(log, end, nowMs, to => log.Quarantine.CopyTail(to, segment, position, end))
+                    : null;
                 Commit(log, kept, end);
                 log.Local.Publish(kept);
                 Delete(log, old.All[kept.Count..], nowMs, folder);

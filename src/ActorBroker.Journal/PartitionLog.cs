@@ -106,7 +106,8 @@ internal sealed class PartitionLog : IDisposable
         {
             var truncations = Truncations;
             var lost = Damage.LostTail;
-            return new(truncations, lost?.Flushed ?? RecoveryPoint, lost?.Committed ?? HighWatermark, LogStartOffset, Compaction.RemovedBelow);
+            return new(
+                truncations, lost?.Flushed ?? RecoveryPoint, lost?.Committed ?? HighWatermark, LogStartOffset, Compaction.RemovedBelow);
         }
     }
 

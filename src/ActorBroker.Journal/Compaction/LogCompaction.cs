@@ -224,14 +224,18 @@ internal sealed class LogCompaction : IDisposable
 
     /// <summary>Corrupt batches end the compaction, which would turn their offsets into an ordinary gap.</summary>
     private ReadOnlySpan<byte> Read(LogSegment segment, ref long position) =>
-        _reader.Read(segment, ref position, _log.LogStartOffset, gap => _log.MarkCorrupt(gap, segment.Path, () => !IsOutdated && !segment.LogFile.IsDeleted));
+        _reader.Read(
+            segment, ref position, _log.LogStartOffset,
+            gap => _log.MarkCorrupt(gap, segment.Path, () => !IsOutdated && !segment.LogFile.IsDeleted));
 
     private Abort? AbortAt(LogSegment source, Offset marker)
     {
         var aborts = source.Aborts ?? throw new InvalidOperationException($"{source} has no entry for the abort marker at {marker}.");
         try
         {
-            return aborts.TryRead(aborts.FirstFrom(marker)) is { } abort && abort.Marker == marker ? abort : throw _log.Corrupt(new(marker, marker + 1));
+            return aborts.TryRead(aborts.FirstFrom(marker)) is { } abort && abort.Marker == marker
+                ? abort
+                : throw _log.Corrupt(new(marker, marker + 1));
         }
         catch (LogStorageException e) when (e.Failure == LogStorageFailure.Corrupt && !source.LogFile.IsDeleted)
         {

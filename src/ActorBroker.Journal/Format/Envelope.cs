@@ -79,7 +79,7 @@ internal static class Envelope
         if (bytes[VersionAt] != Version)
             throw new LogStorageException(
                 LogStorageFailure.Directory, "",
-                $"The data directory has format version {bytes[VersionAt]}, which a later release wrote. Start that release, or a later one.");
+                $"A later release has written the data (format {bytes[VersionAt]}). Start that release, or a later one.");
         content = bytes[HeaderBytes..];
         return true;
     }

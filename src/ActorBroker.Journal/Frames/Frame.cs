@@ -169,7 +169,8 @@ internal struct Frame
             WrittenMs = BinaryPrimitives.ReadInt64BigEndian(content[46..]),
         };
         Invariant.Holds(frame.Count <= MaxBatches && frame.Start <= frame.End && frame.From <= frame.To);
-        for (var i = 0; i < frame.Count; i++) frame._tags[i] = BinaryPrimitives.ReadUInt32BigEndian(content[(TagsAt + (i * sizeof(uint)))..]);
+        for (var i = 0; i < frame.Count; i++)
+            frame._tags[i] = BinaryPrimitives.ReadUInt32BigEndian(content[(TagsAt + (i * sizeof(uint)))..]);
         return frame;
     }
 

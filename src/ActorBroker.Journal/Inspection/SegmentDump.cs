@@ -97,7 +97,8 @@ internal static class SegmentDump
         var name = Path.GetFileName(folder);
         return PartitionFolderName.TryParse(name, out var partition) || PartitionFolderName.TryParseRemoved(name, out partition)
             ? new(files, folder, partition, TopicId.None)
-            : throw new ArgumentException($"{path} can't be verified outside its partition's directory. Put it in a directory named TOPIC-N.");
+            : throw new ArgumentException(
+                $"{path} can't be verified outside its partition's directory. Put it in a directory named TOPIC-N.");
     }
 }
 

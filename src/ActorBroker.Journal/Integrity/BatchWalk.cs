@@ -83,7 +83,10 @@ internal sealed class BatchWalk : IDisposable
     /// <inheritdoc cref="KnownEnd"/>
     public static BatchWalk Unframed(ILogFile file, in Frame last, Offset? end, LeaderEpochs epochs, Offset knownEnd)
     {
-        var rest = last.Next() with { Kind = FrameKind.Unknown, End = Math.Max(file.LengthBytes, last.End), To = end ?? new(long.MaxValue) };
+        var rest = last.Next() with
+        {
+            Kind = FrameKind.Unknown, End = Math.Max(file.LengthBytes, last.End), To = end ?? new(long.MaxValue),
+        };
         return new(file, new(rest), epochs) { KnownEnd = knownEnd };
     }
 

@@ -21,7 +21,8 @@ internal sealed class LogCorruption
     /// <summary>The end of the log that recovery found missing, until <see cref="LogRepairing.AcknowledgeLostTail"/>.</summary>
     public LostTail? LostTail { get; internal set; }
 
-    /// <summary>The producer states and aborted transactions may lack batches from this offset on. None means that they are right.</summary>
+    /// <summary>The producer states and aborted transactions may lack batches from this offset on. None means that they are
+    /// right.</summary>
     public Offset StaleFrom => new(Volatile.Read(ref _staleFrom));
 
     /// <summary>True while the aborted transactions can't be trusted.</summary>

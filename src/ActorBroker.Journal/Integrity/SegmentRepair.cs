@@ -218,7 +218,8 @@ internal sealed class SegmentRepair : IDisposable
 
     private List<Abort> AbortsIn(OffsetRange range) =>
     [
-        .. _aborts.Values.Where(abort => range.Contains(abort.Marker) && abort.Marker >= _log.LogStartOffset && abort.Transaction.HasRecords)
+        .. _aborts.Values
+            .Where(abort => range.Contains(abort.Marker) && abort.Marker >= _log.LogStartOffset && abort.Transaction.HasRecords)
             .OrderBy(abort => abort.Marker.Value),
     ];
 

@@ -48,7 +48,8 @@ internal sealed class UntaggedBatches
         if (_matchesDigest || _areAllInDoubt) return _matchesDigest;
         var end = position + header.TotalBytes;
         var successor = HeaderAt(end);
-        if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To || header.BaseOffset != (_afterIncomplete ?? header.BaseOffset))
+        if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To
+            || header.BaseOffset != (_afterIncomplete ?? header.BaseOffset))
             return false;
         var following = successor?.BaseOffset ?? (end == _frame.End ? _frame.To : Offset.None);
         // Without any record, a batch between two gaps is what compaction leaves. A digest that does not match may be about this batch.
@@ -72,7 +73,8 @@ internal sealed class UntaggedBatches
             var end = position + corrupt.TotalBytes;
             return _matchesDigest || HeaderAt(end)?.BaseOffset == corrupt.NextOffset ? end : null;
         }
-        if (followsIntact && RecordBatchHeader.TryRead(_chunk.At(position, RecordBatchHeader.SizeBytes), out var cut) && cut.Fits(int.MaxValue))
+        if (followsIntact && RecordBatchHeader.TryRead(_chunk.At(position, RecordBatchHeader.SizeBytes), out var cut)
+            && cut.Fits(int.MaxValue))
             _afterIncomplete = cut.NextOffset;
         return null;
     }

@@ -17,7 +17,8 @@ internal readonly record struct ProducerSnapshotEntry(
 /// it.</summary>
 internal static class ProducerSnapshot
 {
-    public static string PathOf(LogPlace place, Offset offset) => Path.Combine(place.Directory, SegmentName.Of(offset, SegmentName.Producers));
+    public static string PathOf(LogPlace place, Offset offset) =>
+        Path.Combine(place.Directory, SegmentName.Of(offset, SegmentName.Producers));
 
     public static void Write(LogPlace place, Offset offset, IReadOnlyList<ProducerSnapshotEntry> entries)
     {
@@ -42,8 +43,8 @@ internal static class ProducerSnapshot
     /// <returns>Null if the file is missing or corrupt.</returns>
     public static ProducerSnapshotEntry[]? Read(LogPlace place, Offset offset)
     {
-        if (Envelope.Read(place.Files, PathOf(place, offset), EnvelopeKind.Producers, Envelope.Salt(place.Salt, offset.Value)) is not { } bytes)
-            return null;
+        var salt = Envelope.Salt(place.Salt, offset.Value);
+        if (Envelope.Read(place.Files, PathOf(place, offset), EnvelopeKind.Producers, salt) is not { } bytes) return null;
         var wire = new WireReader(bytes.AsSpan());
         var entries = new ProducerSnapshotEntry[wire.Int32()];
         foreach (ref var entry in entries.AsSpan())

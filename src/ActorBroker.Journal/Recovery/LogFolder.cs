@@ -33,7 +33,8 @@ internal sealed class LogFolder
 
     public int HighestSerial => _files.Keys.Select(file => file.Id.Serial).DefaultIfEmpty().Max();
 
-    public IEnumerable<Offset> Snapshots => _files.Keys.Where(file => file.Suffix == SegmentName.Producers).Select(file => file.Id.BaseOffset);
+    public IEnumerable<Offset> Snapshots =>
+        _files.Keys.Where(file => file.Suffix == SegmentName.Producers).Select(file => file.Id.BaseOffset);
 
     /// <summary>The segments that have batches or frames here, ordered by base offset and then by age.</summary>
     public IEnumerable<SegmentId> Segments => _files.Keys
@@ -53,7 +54,8 @@ internal sealed class LogFolder
         {
             var isLeftover = SegmentName.OfSegment.Contains(suffix)
                 ? !segments.Contains(id)
-                : suffix.EndsWith(SegmentName.Deleted, StringComparison.Ordinal) || suffix.EndsWith(WholeFile.Temporary, StringComparison.Ordinal);
+                : suffix.EndsWith(SegmentName.Deleted, StringComparison.Ordinal)
+                    || suffix.EndsWith(WholeFile.Temporary, StringComparison.Ordinal);
             if (!isLeftover) continue;
             var path = Path.Combine(_place.Directory, file.Name);
             _place.Files.DeleteFile(path);

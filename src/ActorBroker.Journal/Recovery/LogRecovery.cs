@@ -117,11 +117,14 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
     /// <summary>Combines the three records of the log's offsets. A record from before the manifest's last truncation is void.</summary>
     private LogCheckpoint Evidence(Manifest? manifest)
     {
-        LogCheckpoint[] all = [manifest?.Checkpoint ?? default, checkpoint, new(_mark?.Truncations ?? 0, _mark?.End ?? default, default, default, default)];
+        var mark = _mark.GetValueOrDefault();
+        LogCheckpoint[] all = [manifest?.Checkpoint ?? default, checkpoint, new() { Truncations = mark.Truncations, Flushed = mark.End }];
         var newest = all.Max(each => each.Truncations);
         var valid = Array.FindAll(all, each => each.Truncations >= (manifest?.Checkpoint.Truncations ?? newest));
         // With no record of the start, only the first segment shows it.
-        var start = manifest is null && checkpoint == default && _segments is [var first, ..] ? first.BaseOffset : Highest(each => each.LogStart);
+        var start = manifest is null && checkpoint == default && _segments is [var first, ..]
+            ? first.BaseOffset
+            : Highest(each => each.LogStart);
         return new(newest, Highest(each => each.Flushed), Highest(each => each.HighWatermark), start, Highest(each => each.RemovedBelow));
 
         Offset Highest(Func<LogCheckpoint, Offset> offset) => valid.Max(offset);
@@ -138,9 +141,11 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             ReadEpochs(segment);
             if (logBytes > segment.SizeBytes) FrameRest(segment, nextBase);
             segment.Resume();
-            if (nextBase is { } next && next - segment.EndOffset <= LargestMissingRange) InsertMissing(index + 1, new(segment.EndOffset, next));
+            if (nextBase is { } next && next - segment.EndOffset <= LargestMissingRange)
+                InsertMissing(index + 1, new(segment.EndOffset, next));
         }
-        else if (segment.Frames.View.Count > 1 && _folder.BytesOf(segment.Id, SegmentName.Frames) < FrameFile.BytesOf(segment.Frames.View.Count))
+        else if (segment.Frames.View.Count > 1
+            && _folder.BytesOf(segment.Id, SegmentName.Frames) < FrameFile.BytesOf(segment.Frames.View.Count))
             segment.Frames.IsDamaged = true;
         if (nextBase is not null && logBytes < segment.SizeBytes)
         {

@@ -13,7 +13,8 @@ namespace ActorBroker.Journal.Recovery;
 /// <param name="Sealed">The final frames of a closed segment, or null for the active one.</param>
 internal readonly record struct ListedSegment(SegmentId Id, FrameView? Sealed);
 
-/// <summary>What a log consists of. Each roll, truncation, deletion, compaction and repair takes effect by writing a new manifest.</summary>
+/// <summary>What a log consists of. Each roll, truncation, deletion, compaction and repair takes effect by writing a new
+/// manifest.</summary>
 internal sealed record Manifest
 {
     public TopicId TopicId { get; init; }

@@ -33,7 +33,8 @@ internal readonly struct RangeSearch(PartitionLog log, Offset from, Offset upTo,
 
     /// <param name="hasMore">True if the search has stopped before the segment's end.</param>
     /// <param name="isSkippable">True if the range has nothing that a consumer needs.</param>
-    private LogRange? Find(LogSegment segment, OffsetRange? corrupt, bool skipsResets, long? freshAtMs, out bool hasMore, out bool isSkippable)
+    private LogRange? Find(
+        LogSegment segment, OffsetRange? corrupt, bool skipsResets, long? freshAtMs, out bool hasMore, out bool isSkippable)
     {
         using var walk = new SegmentWalk(log, segment, FrameKey.Of(from), maxBytes);
         var batches = walk.Batches;
@@ -59,7 +60,8 @@ internal readonly struct RangeSearch(PartitionLog log, Offset from, Offset upTo,
             if (header.NextOffset <= from) continue;
             var lengthBytes = batches.EndPosition - (found.IsEmpty ? batches.Position : found.Position);
             if (header.LastOffset >= upTo || (lengthBytes > maxBytes && !(found.IsEmpty && minOneBatch))) break;
-            var isFresh = batches.Position >= segment.WrittenFrom && Math.Abs((freshAtMs - batches.Frame.WrittenMs) ?? long.MaxValue) <= FreshMs;
+            var isFresh = batches.Position >= segment.WrittenFrom
+                && Math.Abs((freshAtMs - batches.Frame.WrittenMs) ?? long.MaxValue) <= FreshMs;
             if (header.LastOffset >= bound || (!isFresh && !batches.HasIntactPayload()))
             {
                 log.Verify(header.BaseOffset);

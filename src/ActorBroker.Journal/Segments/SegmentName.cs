@@ -49,7 +49,8 @@ internal static class SegmentName
         if (!long.TryParse(name.AsSpan(0, Digits), NumberStyles.None, CultureInfo.InvariantCulture, out var offset)) return false;
         var serial = 0;
         var dot = name.IndexOf('.', Digits + 1);
-        var hasSerial = dot > 0 && int.TryParse(name.AsSpan((Digits + 1)..dot), NumberStyles.None, CultureInfo.InvariantCulture, out serial);
+        var hasSerial = dot > 0
+            && int.TryParse(name.AsSpan((Digits + 1)..dot), NumberStyles.None, CultureInfo.InvariantCulture, out serial);
         id = new(new(offset), serial);
         suffix = name[(hasSerial ? dot : Digits)..];
         return true;

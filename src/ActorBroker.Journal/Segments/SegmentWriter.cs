@@ -69,6 +69,7 @@ internal sealed class SegmentWriter(PartitionLog log, Offset baseOffset, long no
     private void Reserve(int bytes)
     {
         if (Segment.SizeBytes + _output.Length + bytes > int.MaxValue)
-            throw new LogStorageException(LogStorageFailure.Corrupt, Segment.Path, $"Rewritten segment '{Segment.Path}' would exceed 2 GiB.");
+            throw new LogStorageException(
+                LogStorageFailure.Corrupt, Segment.Path, $"Rewritten segment '{Segment.Path}' would exceed 2 GiB.");
     }
 }

@@ -69,7 +69,8 @@ internal sealed class EntryPrinter(Output output)
             ("topicId", manifest.TopicId.ToString()),
             ("logStartOffset", manifest.Checkpoint.LogStart.Value),
             ("cleanedUpTo", manifest.CleanedUpTo.Value));
-        foreach (var (epoch, start) in manifest.Epochs.Entries) output.Fields("", ("leaderEpoch", epoch.Value), ("startOffset", start.Value));
+        foreach (var (epoch, start) in manifest.Epochs.Entries)
+            output.Fields("", ("leaderEpoch", epoch.Value), ("startOffset", start.Value));
         foreach (var (id, frames) in manifest.Segments)
         {
             var name = SegmentName.Of(id, SegmentName.Log);

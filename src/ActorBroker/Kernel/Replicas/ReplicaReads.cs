@@ -231,7 +231,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     /// <summary>Finds and verifies the records, which loads them into the page cache, so that the thread that sends them need not
     /// wait.</summary>
     /// <returns>Null if the offset is out of range.</returns>
-    private (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Search(PartitionLog log, ReadRequest read, Offset upTo)
+    private (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Search(
+        PartitionLog log, ReadRequest read, Offset upTo)
     {
         long? nowMs = read.Distrusts ? null : environment.NowMs;
         var from = read.From;

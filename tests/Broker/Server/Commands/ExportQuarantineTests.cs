@@ -89,7 +89,8 @@ public sealed class ExportQuarantineTests : IDisposable
     private void Write(string partition, long offset, params byte[][] batches)
     {
         var folder = Directory.CreateDirectory(Path.Combine(_data, partition, "quarantine", "2000")).FullName;
-        File.WriteAllBytes(Path.Combine(folder, SegmentName.Of(new Offset(offset), SegmentName.Log)), [.. batches.SelectMany(batch => batch)]);
+        File.WriteAllBytes(
+            Path.Combine(folder, SegmentName.Of(new Offset(offset), SegmentName.Log)), [.. batches.SelectMany(batch => batch)]);
     }
 
     private static byte[] Batch(long offset, long producer = -1)

@@ -142,7 +142,8 @@ public sealed class LogDumpTests : IDisposable
         Assert.Equal(ExitCode.Ok, exit);
         Assert.Contains(shown, io.Out, StringComparison.Ordinal);
 
-        using (var corrupt = File.OpenHandle(file, access: FileAccess.Write)) RandomAccess.Write(corrupt, new byte[] { 255 }, fileOffset: 12);
+        using (var corrupt = File.OpenHandle(file, access: FileAccess.Write))
+            RandomAccess.Write(corrupt, new byte[] { 255 }, fileOffset: 12);
         (exit, io) = await TestIo.RunAsync("", "log", "dump", file);
         Assert.Equal(ExitCode.Failed, exit);
         Assert.Contains("corrupt", io.Out, StringComparison.Ordinal);

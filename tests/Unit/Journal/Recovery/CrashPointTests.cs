@@ -88,7 +88,8 @@ public sealed class CrashPointTests
         return calls <= step;
     }
 
-    private static void Check(TestDisk disk, LogCheckpoint checkpoint, Change change, List<string> before, List<string> after, bool isFinished)
+    private static void Check(
+        TestDisk disk, LogCheckpoint checkpoint, Change change, List<string> before, List<string> after, bool isFinished)
     {
         using (var log = disk.Open(Config, checkpoint))
         {

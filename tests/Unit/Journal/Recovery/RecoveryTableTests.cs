@@ -110,7 +110,8 @@ public sealed class RecoveryTableTests
                 using var log = damaged.Open(Config, checkpoint);
                 log.Scrub();
                 var header = TestBatch.Header(Batches[index]);
-                Assert.True(log.Damage.Contains(header.BaseOffset) || log.Damage.LostTail?.From <= header.BaseOffset, $"{index}, bit {bit}");
+                Assert.True(
+                    log.Damage.Contains(header.BaseOffset) || log.Damage.LostTail?.From <= header.BaseOffset, $"{index}, bit {bit}");
             }
     }
 

@@ -19,7 +19,8 @@ internal sealed class TestDisk(TimeProvider? clock = null)
 
     public LogPlace Place => new(Files, Folder, Orders, Id);
 
-    public PartitionLog Open(LogConfig? config = null, LogCheckpoint checkpoint = default, ILogger? logger = null, long nowMs = TestBatch.Time)
+    public PartitionLog Open(
+        LogConfig? config = null, LogCheckpoint checkpoint = default, ILogger? logger = null, long nowMs = TestBatch.Time)
     {
         var directory = Path.GetDirectoryName(Folder)!;
         if (!Files.DirectoryExists(directory))

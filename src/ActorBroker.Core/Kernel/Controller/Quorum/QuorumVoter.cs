@@ -278,7 +278,8 @@ internal sealed class QuorumVoter
         if (Outlined(Meta) is var outlined && outlined != Meta) Save(outlined);
     }
 
-    /// <summary>Returns the state that fits the log. It changes only with the epoch, the voters or the snapshot, and after a loss.</summary>
+    /// <summary>Returns the state that fits the log. It changes only with the epoch, the voters or the snapshot, and after a
+    /// loss.</summary>
     private VoterMeta Outlined(VoterMeta meta)
     {
         if (meta.LostTail?.IsCoveredBy(Tail) == true) meta = meta with { LostTail = null };
