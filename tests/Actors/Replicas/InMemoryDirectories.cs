@@ -9,6 +9,8 @@ namespace ActorBroker.Tests.Actors.Replicas;
 /// <summary>Data directories on a disk in memory, whose faults the test controls.</summary>
 internal sealed class InMemoryDirectories : IDataDirectories
 {
+    public InMemoryDirectories() => Disk.CreateDirectory("/data");
+
     public FaultyFileSystem Disk { get; } = new(TimeProvider.System);
 
     public Exception? FailOpen { get; set; }

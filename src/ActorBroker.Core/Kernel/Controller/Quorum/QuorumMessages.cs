@@ -77,8 +77,7 @@ internal abstract record QuorumResponse(VoterInfo Voter, Epoch Epoch, long Numbe
     /// <summary>Null if the voter's journal is intact.</summary>
     public virtual VoterDamage? Damage { get; init; }
 
-    /// <param name="Voters">The newest voters in the voter's log, or null if the log is empty. Corrupt entries may hide
-    /// newer ones.</param>
+    /// <param name="Voters">The newest voters in the voter's log, or null if the log is empty.</param>
     [Message("answer:voted")]
     public sealed record Voted(VoterInfo Voter, Epoch Epoch, long Number, LogTail Tail, VoterSet? Voters)
         : QuorumResponse(Voter, Epoch, Number)
@@ -89,7 +88,10 @@ internal abstract record QuorumResponse(VoterInfo Voter, Epoch Epoch, long Numbe
         [Tag(1)] public override VoterDamage? Damage { get; init; }
 
         /// <summary>False if the voter has lost entries that may be newer than this tail.</summary>
-        public bool Supports(LogTail tail) => Damage?.LostTail?.IsNewerThan(tail) != true;
+        /// <param name="isNewestOfAll">True if all voters have voted with disks that count, and none has a newer log. Any other voter that
+        /// has acknowledged the lost entries has then shown them.</param>
+        public bool Supports(LogTail tail, bool isNewestOfAll) =>
+            Damage?.LostTail is not { } lost || lost.IsCoveredBy(tail) || (isNewestOfAll && !lost.Tail.IsNewerThan(tail));
     }
 
     /// <param name="Part">A part of the snapshot if the snapshot has the requested entries, or null. The later entries come with the last

@@ -1,4 +1,3 @@
-using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -19,8 +18,8 @@ internal sealed partial record VoterMeta(UInt128 Disk, Epoch VotedEpoch, Candida
     /// <summary>Null while the log is empty, and in the state that an earlier release has stored.</summary>
     [Tag(0)] public LogOutline? Outline { get; init; }
 
-    /// <summary>The newest tail that the log can have had before it lost its end. Null once the log is at least as new again.</summary>
-    [Tag(1)] public LogTail? LostTail { get; init; }
+    /// <summary>Null unless the log has lost its end, and is not known to be complete again.</summary>
+    [Tag(1)] public LostEntries? LostTail { get; init; }
 
     public static VoterMeta New(UInt128 disk) => new(disk, Epoch.None, CandidateId.None, IsConfirmed: false);
 }
@@ -28,6 +27,6 @@ internal sealed partial record VoterMeta(UInt128 Disk, Epoch VotedEpoch, Candida
 /// <summary>What a voter must know about its log even if the log or the snapshot is corrupt. It is stored after the change that it
 /// describes, and before that change is acknowledged.</summary>
 /// <param name="LastEpoch">The epoch of the log's tail. The log is never older, and no later entry has been acknowledged.</param>
-/// <param name="Voters">The newest voters when the outline was stored.</param>
+/// <param name="Voters">The newest voters in the log.</param>
 /// <param name="Snapshot">The snapshot without its state, or null if there is none.</param>
 internal sealed record LogOutline(Epoch LastEpoch, VoterSet Voters, QuorumSnapshot? Snapshot);
