@@ -72,8 +72,12 @@ internal static class ControllerStorage
     /// <exception cref="LogStorageException">The broker has partitions, so the journal is lost.</exception>
     public static void CheckIsNew(DataDirectories directories)
     {
-        if (directories.All.SelectMany(d => d.Found).FirstOrDefault(found => found.HasFolder) is { } orphan)
-            throw Orphaned(orphan.Directory);
+        if (directories.All.SelectMany(d => d.Found).MaxBy(found => found.HasFolder) is not { } orphan) return;
+        // Even an empty partition shows that there were metadata, and so possibly users and ACLs.
+        throw orphan.HasFolder ? Orphaned(orphan.Directory) : new LogStorageException(LogStorageFailure.Directory, orphan.Directory,
+            $"{Path.GetDirectoryName(orphan.Directory)} contains a partition, {orphan.Partition}, but no data directory has a {Folder} "
+            + $"that lists its topic. Correct log.dirs, or restore {Folder}. All partitions are empty, so to start without the metadata, "
+            + $"delete the files {Superblock.FileName}.1 and {Superblock.FileName}.2.");
     }
 
     /// <summary>Checks that the cluster knows at least one topic of an unknown broker. After the loss of all journals, a node without
@@ -82,11 +86,11 @@ internal static class ControllerStorage
     public static void CheckIsKnown(DataDirectories directories, MetadataImage image)
     {
         var found = directories.All.SelectMany(d => d.Found).ToList();
-        if (found.Exists(partition => image.Topic(partition.TopicId) is not null)) return;
-        if (found.Find(partition => partition.HasFolder) is not { } unknown) return;
-        throw new LogStorageException(LogStorageFailure.Directory, unknown.Directory,
-            $"{unknown.Directory} contains a partition, but the cluster has no record of this broker or any of its topics. The voters may "
-            + $"have lost their disks. Restore their {Folder}, or empty this broker's data directories to join as a new broker.");
+        if (found.Count == 0 || found.Exists(partition => image.Topic(partition.TopicId) is not null)) return;
+        throw new LogStorageException(LogStorageFailure.Directory, found[0].Directory,
+            $"{Path.GetDirectoryName(found[0].Directory)} contains a partition, {found[0].Partition}, but the cluster has no record of "
+            + "this broker or any of its topics. The voters may have lost their disks. "
+            + $"Restore their {Folder}, or empty this broker's data directories to join as a new broker.");
     }
 
     /// <summary>The folder of the voter's journal.</summary>

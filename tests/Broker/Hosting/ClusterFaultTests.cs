@@ -1,6 +1,7 @@
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -68,7 +69,7 @@ public sealed class ClusterFaultTests
         cluster.DiskOf(1).DeleteDirectory("data/__cluster_metadata");
         var refused = await Assert.ThrowsAsync<LogStorageException>(() => cluster.StartOneAsync(1)).WaitAsync(BrokerCluster.MaxWait);
         Assert.Contains("contains a partition", refused.Message, StringComparison.Ordinal);
-        Assert.True(cluster.DiskOf(1).DirectoryExists("data/t-0"));
+        Assert.Contains(new("t", 0), Superblock.Read(Superblock.FileIn(cluster.DiskOf(1), "data").Read()).Partitions.Keys);
     }
 
     [Fact]
@@ -289,6 +290,10 @@ public sealed class ClusterFaultTests
         disk.List(folder).OrderBy(entry => entry.Name, StringComparer.Ordinal).SelectMany(entry =>
         {
             var path = Path.Combine(folder, entry.Name);
-            return entry.IsDirectory ? FilesIn(disk, path) : [$"{path}: {Convert.ToHexString(WholeFile.Read(disk, path))}"];
+            if (entry.IsDirectory) return FilesIn(disk, path);
+            // Each start raises the revision of a superblock.
+            var isSuperblock = entry.Name.StartsWith(Superblock.FileName, StringComparison.Ordinal);
+            var content = isSuperblock ? Superblock.FileIn(disk, folder).Read() : WholeFile.Read(disk, path);
+            return [$"{path}: {Convert.ToHexString(content ?? [])}"];
         });
 }

@@ -4,6 +4,7 @@ using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Broker.Acceptance;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Hosting;
@@ -48,13 +49,14 @@ public sealed class EmbeddedBrokerTests : IDisposable
     }
 
     [Fact]
-    public async Task The_folders_of_a_topic_are_created_and_deleted_with_it()
+    public async Task A_partition_has_a_folder_from_its_first_record_until_its_topic_is_deleted()
     {
         await using var broker = await StartAsync();
-        using var client = await BrokerClient.ConnectAsync(broker);
-        await client.AskAsync(new CreateTopicsRequest([new() { Name = "t", NumPartitions = 2 }]));
-        Assert.Equal(["t-0", "t-1"], Folders("t").Order()); // The topic itself has no folder.
-        await client.AskAsync(new DeleteTopicsRequest([new("t")], 60_000));
+        using var client = await TestKafkaClient.ConnectAsync(broker);
+        await client.CreateAsync("t", 2);
+        await client.ProduceAsync("t", 1, "first");
+        Assert.Equal(["t-1"], Folders("t"));
+        await client.DeleteTopicAsync("t");
         await UntilAsync(() => Folders("t-").All(f => f.EndsWith("-delete", StringComparison.Ordinal)));
     }
 
@@ -62,12 +64,13 @@ public sealed class EmbeddedBrokerTests : IDisposable
     public async Task A_broker_creates_the_folder_of_a_partition_later_if_it_could_not_at_first()
     {
         await using var broker = await StartAsync();
-        using var client = await BrokerClient.ConnectAsync(broker);
+        using var client = await TestKafkaClient.ConnectAsync(broker);
         var obstacle = _folder.Write("t-0", "no folder");
-        Assert.Equal(ErrorCode.None,
-            (await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]))).Topics[0].ErrorCode);
+        await client.CreateAsync("t", 1);
+        Assert.Equal(ErrorCode.KafkaStorageError, await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("rejected")));
         File.Delete(obstacle);
-        await UntilAsync(() => File.Exists(Path.Combine(_folder.Path, "t-0", "00000000000000000000.log")));
+        await UntilAsync(async () => await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("stored")) == ErrorCode.None);
+        Assert.Equal(["stored"], await client.ReadValuesAsync("t", 0));
     }
 
     [Fact]
@@ -80,8 +83,9 @@ public sealed class EmbeddedBrokerTests : IDisposable
             DataDirectory = _folder.Path,
             Configs = new Dictionary<string, string?> { ["log.dirs"] = $"{a},{b}" },
         });
-        using var client = await BrokerClient.ConnectAsync(broker);
-        await client.AskAsync(new CreateTopicsRequest([new() { Name = "t", NumPartitions = 6 }]));
+        using var client = await TestKafkaClient.ConnectAsync(broker);
+        await client.CreateAsync("t", 6);
+        for (var partition = 0; partition < 6; partition++) await client.ProduceAsync("t", partition, "first");
         Assert.Equal(3, Directory.GetDirectories(a, "t-*").Length);
         Assert.Equal(3, Directory.GetDirectories(b, "t-*").Length);
     }
@@ -96,18 +100,26 @@ public sealed class EmbeddedBrokerTests : IDisposable
         Assert.EndsWith("-stray", stray, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_start_fails_if_there_are_partitions_without_metadata()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_start_fails_if_there_are_partitions_without_metadata(bool hasRecords)
     {
         await using (var broker = await StartAsync())
         {
-            using var client = await BrokerClient.ConnectAsync(broker);
-            await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]));
+            using var client = await TestKafkaClient.ConnectAsync(broker);
+            await client.CreateAsync("t", 1);
+            if (hasRecords) await client.ProduceAsync("t", 0, "first");
         }
         Directory.Move(Path.Combine(_folder.Path, "__cluster_metadata"), Path.Combine(_folder.Path, "elsewhere"));
         var refused = await Assert.ThrowsAsync<LogStorageException>(() => StartAsync());
         Assert.Contains("__cluster_metadata", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(["t-0"], Folders("t-"));
+        Assert.Equal(hasRecords ? ["t-0"] : [], Folders("t-"));
+
+        // Following the errors' advice starts an empty broker.
+        if (hasRecords) Directory.Move(Path.Combine(_folder.Path, "t-0"), Path.Combine(_folder.Path, "elsewhere", "t-0"));
+        else foreach (var file in Directory.GetFiles(_folder.Path, "superblock.*")) File.Delete(file);
+        await (await StartAsync()).DisposeAsync();
     }
 
     [Fact]
@@ -141,15 +153,19 @@ public sealed class EmbeddedBrokerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_missing_folder_is_created_again()
+    public async Task An_empty_partition_takes_records_after_a_restart()
     {
         await using (var broker = await StartAsync())
         {
-            using var client = await BrokerClient.ConnectAsync(broker);
-            await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]));
+            using var client = await TestKafkaClient.ConnectAsync(broker);
+            await client.CreateAsync("t", 1);
         }
-        Directory.Delete(Path.Combine(_folder.Path, "t-0"), recursive: true);
-        await using (await StartAsync()) Assert.Equal(["t-0"], Folders("t-"));
+        await using (var broker = await StartAsync())
+        {
+            using var client = await TestKafkaClient.ConnectAsync(broker);
+            Assert.Empty(Folders("t-"));
+            Assert.Equal(0, await client.ProduceAsync("t", 0, "first"));
+        }
     }
 
     [Fact]

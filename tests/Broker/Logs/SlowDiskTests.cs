@@ -29,7 +29,9 @@ public sealed class SlowDiskTests
         using var client = await TestKafkaClient.ConnectAsync(broker);
         await client.CreateAsync("t", Partitions, ("flush.messages", "1"));
         await client.CreateAsync("unflushed", Partitions);
-        for (var p = 0; p < Partitions; p++) await client.ProduceAsync("unflushed", p, "before");
+        foreach (var topic in new[] { "t", "unflushed" })
+            for (var p = 0; p < Partitions; p++)
+                await client.ProduceAsync(topic, p, "before");
         var isSlow = Enumerable.Range(0, Partitions).ToLookup(p => memory.DirectoryExists($"slow/t-{p}"));
         Assert.Equal(Partitions / 2, isSlow[true].Count());
 
