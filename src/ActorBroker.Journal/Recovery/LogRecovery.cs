@@ -14,12 +14,12 @@ namespace ActorBroker.Journal.Recovery;
 /// The durable end is the highest offset that the superblock, the manifest or the flushed mark records as flushed or committed. If
 /// the machine has not restarted, nothing but the last write can be torn, so every batch that an intact one follows is before that end.
 /// <code>
-/// frame    batch     place                                            action
-/// intact   matches   anywhere                                         keep
-/// lost     verifies  anywhere                                         keep, and write the frame again
-/// any      bad       before the durable end, and the log goes on      keep the offsets as corrupt, for a repair
-/// any      bad       before the durable end, and nothing intact after truncate, and report the lost tail
-/// any      bad       after the durable end                            truncate: the write was torn
+/// frame    batch     place                                    action
+/// intact   matches   anywhere                                 keep
+/// lost     verifies  anywhere                                 keep, and write the frame again
+/// any      bad       before the durable end                   keep the offsets as corrupt, for a repair
+/// any      missing   before the durable end, at the very end  truncate, and report the lost tail
+/// any      bad       after the durable end                    truncate: the write was torn
 /// </code>
 /// Only the batches from the flushed end on are read. Readers and the scrubber apply the first three rows to the others.
 /// </remarks>
@@ -256,7 +256,11 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             for (var isFound = true; isFound;)
             {
                 isFound = walk.MoveNext();
-                if (!walk.Gap.IsEmpty && (!IsDurable(walk.Gap) || (!isFound && segment == _segments[^1])))
+                // Without a later batch, only the flush and the length of the file show that the bytes were once intact.
+                var isKept = isFound || segment != _segments[^1]
+                    ? IsDurable(walk.Gap)
+                    : walk.Gap.To <= _known.Flushed && _folder.BytesOf(segment.Id, SegmentName.Log) >= segment.SizeBytes;
+                if (!walk.Gap.IsEmpty && !isKept)
                 {
                     RejectUnreadable(segment, walk);
                     return end;

@@ -51,6 +51,7 @@ public sealed class ConfigTests : AcceptanceTest
         await using var broker = await EmbeddedBroker.StartAsync(OptionsLoader.Load(null, configs));
         using var client = await TestKafkaClient.ConnectAsync(broker);
         await client.CreateAsync("t", 1);
+        await client.ProduceAsync("t", 0, "first");
         Assert.True(Directory.Exists(Path.Combine(folder, "t-0")));
     }
 

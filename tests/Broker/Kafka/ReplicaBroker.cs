@@ -35,6 +35,7 @@ internal sealed class ReplicaBroker : IAsyncDisposable, IDataDirectories
     {
         _disk = disk ?? new InMemoryFileSystem(TimeProvider.System);
         _folder = folder;
+        _disk.CreateDirectory(folder);
         _replicas.Lease.Publish(TimeSpan.MaxValue);
         var disks = new DiskQueues(_system.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 4, TimeProvider.System);
         var home = new ReplicaEnvironment(Self, _replicas, this, disks, TimeProvider.System, NullLogger.Instance);

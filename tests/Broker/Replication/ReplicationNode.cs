@@ -43,6 +43,7 @@ internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
     {
         Id = id;
         _disk = disk;
+        disk.CreateDirectory("/data");
         var time = TimeProvider.System;
         var log = logging.CreateLogger($"broker {id}");
         _system = ActorSystem.Create($"broker-{id}", TestDispatchers.Config);

@@ -82,15 +82,10 @@ public sealed class RecoveryTableTests
                 var log = damaged.Open(Config, checkpoint);
                 log.Scrub();
                 var lost = new OffsetRange(index == 0 ? Offset.Zero : EndOf(index - 1), EndOf(index));
-                if (index == Batches.Count - 1)
-                {
-                    Assert.Equal(new LostTail(lost.From, lost.To, lost.To), log.Damage.LostTail);
-                    continue;
-                }
                 // The offsets of a gap count too, because nothing but the corrupt batch says where the gap ends.
                 var range = Assert.Single(log.Damage.Ranges);
                 Assert.Equal(lost.From, range.From);
-                Assert.InRange(range.To.Value, lost.To.Value, TestBatch.Header(Batches[index + 1]).BaseOffset.Value);
+                Assert.Equal(index + 1 < Batches.Count ? TestBatch.Header(Batches[index + 1]).BaseOffset : lost.To, range.To);
                 log.RepairFrom(intact);
                 Assert.Equal(expected.Where(line => !IsEmptyBatch(line)), Describe(log).Where(line => !IsEmptyBatch(line)));
             }
