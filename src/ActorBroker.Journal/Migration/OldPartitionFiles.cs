@@ -20,7 +20,7 @@ internal static class OldPartitionFiles
 
     private const string Forwarded = "forwarded";
     private const string Metadata = "partition.metadata";
-    private const string FlushedOffset = "flushed-offset";
+    public const string FlushedOffset = "flushed-offset";
     private const string CompleteMark = "copy-complete";
     private const string IdKey = "topic_id: ";
     private const string ChecksumKey = "crc32c: ";
@@ -71,10 +71,10 @@ internal static class OldPartitionFiles
 
     /// <summary>Reads <c>flushed-offset</c>. Each of its two slots has the number of writes, an offset, and a CRC-32C of both.</summary>
     /// <returns>0 if the file is missing or corrupt.</returns>
-    public static Offset ReadFlushedEnd(ILogFileSystem files, string folder)
+    public static Offset ReadFlushedEnd(ILogFileSystem files, string folder, string name = FlushedOffset)
     {
         const int CrcAt = 2 * sizeof(long);
-        return BytesOf(files, Path.Combine(folder, FlushedOffset)).Chunk(CrcAt + sizeof(uint))
+        return BytesOf(files, Path.Combine(folder, name)).Chunk(CrcAt + sizeof(uint))
             .Where(slot => slot.Length == CrcAt + sizeof(uint)
                 && Crc32C.Compute(slot.AsSpan(0, CrcAt)) == BinaryPrimitives.ReadUInt32BigEndian(slot.AsSpan(CrcAt)))
             .OrderBy(slot => BinaryPrimitives.ReadInt64BigEndian(slot))

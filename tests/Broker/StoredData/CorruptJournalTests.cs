@@ -18,7 +18,8 @@ public sealed class CorruptJournalTests
         var data = new ExpectedData(cluster);
         await data.CheckSettingsAsync();
         await data.CheckRecordsAsync();
-        Assert.True(cluster.Log.Has("has been repaired from the other voters"));
+        foreach (var broker in new[] { 1, 2, 3 })
+            await cluster.Log.UntilAsync($"{cluster.PathOf($"broker-{broker}", "__cluster_metadata", "quorum")} has been repaired");
     }
 
     [Fact]

@@ -3,8 +3,10 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Migration;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Unit.Controller;
@@ -14,6 +16,7 @@ namespace ActorBroker.Tests.Unit.Controller;
 public sealed class OldVoterFilesTests
 {
     private const string Folder = "metadata/quorum";
+    private const string Segment = $"{Folder}/entries-0/00000000000000000000.log";
 
     private static readonly BrokerId Id = new(1);
     private static readonly Epoch LeaderEpoch = new(5);
@@ -78,13 +81,28 @@ public sealed class OldVoterFilesTests
     [Fact]
     public void The_old_mark_shows_that_entries_are_missing()
     {
-        var disk = OldJournal();
-        var shorter = Journal(entries: 4);
-        disk.DeleteDirectory($"{Folder}/entries-0");
-        disk.CreateDirectory($"{Folder}/entries-0");
-        foreach (var name in shorter.List($"{Folder}/entries-0").Select(file => file.Name))
-            disk.WriteAll($"{Folder}/entries-0/{name}", shorter.ReadAll($"{Folder}/entries-0/{name}"));
+        var disk = CrashedOldJournal();
+        using (var segment = disk.Open(Segment, LogFileMode.OpenExisting)) segment.SetLength(segment.LengthBytes - 1);
         Assert.Equal(Tail, Start(disk).Damage?.LostTail?.Tail);
+    }
+
+    [Fact]
+    public void The_old_mark_shows_that_the_whole_log_is_missing()
+    {
+        var disk = CrashedOldJournal();
+        disk.DeleteDirectory($"{Folder}/entries-0");
+        Assert.Equal(Tail, Start(disk).Damage?.LostTail?.Tail);
+    }
+
+    [Fact]
+    public void The_old_mark_shows_that_a_corrupt_entry_is_no_torn_write()
+    {
+        var disk = CrashedOldJournal();
+        List<int> ends = [];
+        foreach (var batch in new RecordBatches(disk.ReadAll(Segment))) ends.Add(ends.LastOrDefault() + batch.Bytes.Length);
+        disk.FlipBit(Segment, bit: 8 * (ends[3] - 1));
+        var voter = Start(disk);
+        Assert.Equal((Tail, new VoterDamage(Offset.Zero, new(3), new(4))), (voter.Tail, voter.Damage));
     }
 
     [Fact]
@@ -145,13 +163,26 @@ public sealed class OldVoterFilesTests
     {
         var disk = Journal();
         OldVoterFiles.Downgrade(disk, Folder);
+        using (var log = DirectoryDowngrade.Open(disk, Folder, NullLogger.Instance))
+        {
+            log.Prepare(nowMs: 1000);
+            log.Commit();
+        }
         disk.Sync();
         return disk;
     }
 
-    private static FaultyFileSystem Journal() => Journal(entries: 5);
+    /// <summary>Only the voter's own mark records how far the log was flushed.</summary>
+    private static FaultyFileSystem CrashedOldJournal()
+    {
+        var disk = OldJournal();
+        string[] evidence =
+            [".kafka_cleanshutdown", "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "entries-0/flushed-offset"];
+        foreach (var path in evidence.Select(name => $"{Folder}/{name}").Where(disk.FileExists)) disk.DeleteFile(path);
+        return disk;
+    }
 
-    private static FaultyFileSystem Journal(int entries)
+    private static FaultyFileSystem Journal()
     {
         var disk = new FaultyFileSystem(TimeProvider.System);
         var leader = new CandidateId(new(2), 1);
@@ -160,7 +191,7 @@ public sealed class OldVoterFilesTests
         var voter = new QuorumVoter(Id, 1, QuorumLimits.Default);
         voter.Receive(new QuorumRequest.Append(
             leader, LeaderEpoch, 1, Voters.Journal, Offset.Zero, Epoch.None,
-            [new(LeaderEpoch, default, Voters), .. Enumerable.Repeat(new QuorumEntry(LeaderEpoch, events), entries - 1)], new(2)));
+            [new(LeaderEpoch, default, Voters), .. Enumerable.Repeat(new QuorumEntry(LeaderEpoch, events), 4)], new(2)));
         voter.Receive(new QuorumRequest.Install(leader, LeaderEpoch, 2, SnapshotPart.Of(snapshot, 0, int.MaxValue)));
         using (var store = Open(disk))
         {

@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Format;
+using ActorBroker.Journal.Migration;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -20,12 +22,14 @@ internal static class OldVoterFiles
     /// <summary>The mark has two slots, each with the number of writes, the offset, and a CRC-32C of both.</summary>
     private const int SlotBytes = sizeof(long) + sizeof(long) + sizeof(uint);
 
-    /// <summary>Converts the old files, if there are any. What is corrupt stays corrupt. The caller holds the folder's lock.</summary>
-    /// <exception cref="IOException">The disk has failed or is full.</exception>
+    /// <summary>Converts the old files, if there are any. What is corrupt stays corrupt.</summary>
+    /// <remarks>It must run before the folder is opened, which converts its log.</remarks>
+    /// <exception cref="IOException">The journal is in use, or the disk has failed or is full.</exception>
     public static void Upgrade(ILogFileSystem files, string folder)
     {
         string[] old = [.. new[] { VoterFile.StateName, VoterFile.SnapshotName, MarkName }.Select(name => Path.Combine(folder, name))];
         if (!old.Any(files.FileExists)) return;
+        using var held = DirectoryOwnership.Lock(files, folder);
         if (IsCurrent(files, folder)) Convert(files, folder);
         foreach (var path in old.Where(files.FileExists))
         {
@@ -97,48 +101,30 @@ internal static class OldVoterFiles
         snapshot.Delete();
         files.FlushDirectory(folder);
 
-        var content = Read(files, Path.Combine(folder, VoterFile.SnapshotName));
-        if (content is not null) snapshot.Write(wire => wire.Raw(content));
+        var flushed = OldPartitionFiles.ReadFlushedEnd(files, folder, MarkName);
+        var hasLog = TryMoveMark(files, folder, flushed);
+        if (Read(files, Path.Combine(folder, VoterFile.SnapshotName)) is { } content) snapshot.Write(wire => wire.Raw(content));
         if (Read(files, Path.Combine(folder, VoterFile.StateName)) is not { } old)
         {
             state.WriteAsCorrupt();
             return;
         }
         var meta = VoterStore.ReadMeta(old);
-        var flushed = ReadMark(files, Path.Combine(folder, MarkName));
-        var snapshotEnd = content is null ? Offset.Zero : VoterStore.ReadSnapshot(content).End;
         // The old format did not record the epoch of the last entry, but it can't be higher than that of the vote.
-        if (flushed > Offset.Max(snapshotEnd, IntactEnd(files, folder)))
-            meta = meta with { LostTail = new(new(meta.VotedEpoch, flushed), IsExact: false) };
+        if (!hasLog && flushed > Offset.Zero) meta = meta with { LostTail = new(new(meta.VotedEpoch, flushed), IsExact: false) };
         state.Write(wire => VoterMeta.Codec.Write(wire, meta));
     }
 
-    /// <summary>Returns the offset after the last batch that is intact and has the offset of its place.</summary>
-    private static Offset IntactEnd(ILogFileSystem files, string folder)
+    /// <summary>Gives the mark to the log, whose conversion would otherwise take a corrupt entry for a torn write.</summary>
+    /// <returns>False if the log has no segment.</returns>
+    private static bool TryMoveMark(ILogFileSystem files, string folder, Offset flushed)
     {
-        var end = Offset.Zero;
-        foreach (var path in EntryBatch.SegmentsIn(files, Path.Combine(folder, VoterStore.Entries.ToString())))
-        {
-            var expected = BaseOffsetOf(path);
-            foreach (var batch in new RecordBatches(WholeFile.ReadUnlessCorrupt(files, path)))
-            {
-                expected += 1;
-                if (batch.Header.NextOffset == expected && EntryBatch.HasValidCrc(batch.Bytes)) end = expected;
-            }
-        }
-        return end;
-    }
-
-    private static Offset BaseOffsetOf(string segment) =>
-        long.TryParse(Path.GetFileName(segment).Split('.')[0], CultureInfo.InvariantCulture, out var offset) ? new(offset) : Offset.Zero;
-
-    private static Offset ReadMark(ILogFileSystem files, string path)
-    {
-        var slots = files.FileExists(path) ? WholeFile.ReadUnlessCorrupt(files, path) : [];
-        var newest = slots.Chunk(SlotBytes)
-            .Where(slot => slot.Length == SlotBytes && CrcOf(slot) == BinaryPrimitives.ReadUInt32BigEndian(slot.AsSpan(^sizeof(uint))))
-            .MaxBy(slot => BinaryPrimitives.ReadInt64BigEndian(slot));
-        return newest is null ? Offset.Zero : new(BinaryPrimitives.ReadInt64BigEndian(newest.AsSpan(sizeof(long))));
+        var log = Path.Combine(folder, VoterStore.Entries.ToString());
+        if (!EntryBatch.SegmentsIn(files, log).Any()) return false;
+        // After an interrupted downgrade, the log has the current format and knows its end.
+        if (!files.FileNames(log).Any(name => TwinFile.IsCopyOf(ManifestFile.Name, name)))
+            WriteMark(files, Path.Combine(log, OldPartitionFiles.FlushedOffset), flushed);
+        return true;
     }
 
     private static void WriteMark(ILogFileSystem files, string path, Offset flushed)
@@ -146,11 +132,9 @@ internal static class OldVoterFiles
         var slot = new byte[SlotBytes];
         BinaryPrimitives.WriteInt64BigEndian(slot, 2); // An even write goes into the first slot.
         BinaryPrimitives.WriteInt64BigEndian(slot.AsSpan(sizeof(long)), flushed.Value);
-        BinaryPrimitives.WriteUInt32BigEndian(slot.AsSpan(^sizeof(uint)), CrcOf(slot));
+        BinaryPrimitives.WriteUInt32BigEndian(slot.AsSpan(^sizeof(uint)), Crc32C.Compute(slot.AsSpan(..^sizeof(uint))));
         WholeFile.Write(files, path, slot, durable: true);
     }
-
-    private static uint CrcOf(byte[] slot) => Crc32C.Compute(slot.AsSpan(..^sizeof(uint)));
 
     private static void Write(ILogFileSystem files, string folder, StoredVoter stored)
     {

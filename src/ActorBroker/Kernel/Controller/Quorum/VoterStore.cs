@@ -58,10 +58,10 @@ internal sealed class VoterStore : IDisposable
     public static VoterStore Open(
         ILogFileSystem files, string folder, Func<long> nowMs, ILogger logger, bool hasFailedFlush = false, bool hasPeers = false)
     {
+        OldVoterFiles.Upgrade(files, folder);
         var directory = LogDirectory.Open(files, folder, Owner, logger);
         try
         {
-            OldVoterFiles.Upgrade(files, folder);
             var store = new VoterStore(files, directory, nowMs, logger, hasPeers);
             if (store._log.Damage.LostTail is { } lost && lost.Flushed == lost.From) store._log.AcknowledgeLostTail();
             store.OpenFile(store._state, hasFailedFlush);
