@@ -248,9 +248,10 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
         return true;
     }
 
-    /// <summary>Returns whether the replica is offline only because a file was in use.</summary>
-    public bool CanReopenAfter(Exception failure) =>
-        PartitionLog is { IsOffline: true, IsClosed: false } log ? log.IsInterrupted : LogStorageException.IsInUse(failure);
+    /// <summary>Returns whether the replica is offline only because a file was in use, or its folder could not be created.</summary>
+    public bool CanReopenAfter(Exception failure) => PartitionLog is { IsOffline: true, IsClosed: false } log
+        ? log.IsInterrupted || !log.HasFolder
+        : LogStorageException.IsInUse(failure);
 
     /// <summary>Takes the replica offline after any failure.</summary>
     public void GoOffline(Exception failure)
