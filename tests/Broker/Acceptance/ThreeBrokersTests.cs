@@ -20,8 +20,12 @@ public sealed class ThreeBrokersTests(ThreeBrokers brokers) : IClassFixture<Thre
         Assert.All(all, p => Assert.Equal(ThreeBrokers.Ids, p.Replicas.Select(r => r.Value).Order()));
         Assert.NotEqual(first.Partitions[0].Leader, first.Partitions[1].Leader);
         foreach (var id in ThreeBrokers.Ids)
-            foreach (var folder in new[] { "topic1-0", "topic1-1", "topic2-0" })
-                Assert.True(brokers.Cluster.DiskOf(id).DirectoryExists($"data/{folder}"), $"{folder} on broker {id}");
+        {
+            using var client = await TestKafkaClient.ConnectAsync(brokers.Cluster[id]);
+            var directory = Assert.Single((await client.AskAsync(new DescribeLogDirsRequest(Topics: null))).Results);
+            Assert.Equal(2, directory.Topics.Single(topic => topic.Name == "topic1").Partitions.Length);
+            Assert.Single(directory.Topics.Single(topic => topic.Name == "topic2").Partitions);
+        }
     }
 
     [Fact]

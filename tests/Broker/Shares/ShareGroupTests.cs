@@ -295,6 +295,7 @@ public sealed class ShareGroupTests : AcceptanceTest
         var garbage = file[start..(start + zstd.Length)];
         garbage.AsSpan(RecordBatchHeader.SizeBytes).Fill(7);
         TestBatch.With(garbage, header => header).CopyTo(file, start);
+        File.Delete(Path.ChangeExtension(path, ".frames"));
         await File.WriteAllBytesAsync(path, file);
         await InitializeAsync();
         var a = await ShareMember.JoinAsync(Client, "a", "t");
