@@ -11,7 +11,7 @@ namespace ActorBroker.Journal.Recovery;
 
 /// <summary>Compares a log's files with what was recorded about them. It works the same after a clean stop and after a crash.</summary>
 /// <remarks>
-/// The durable end is the highest offset that the superblock, the manifest or the flushed mark records as flushed or committed. If
+/// The durable end is the highest offset that the superblock, the manifest or the mark has as flushed, or the superblock as committed. If
 /// the machine has not restarted, nothing but the last write can be torn, so every batch that an intact one follows is before that end.
 /// <code>
 /// frame    batch     place                                    action
@@ -234,7 +234,19 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         if (!corrupt.IsEmpty && IsDurable(corrupt)) _damage.MarkStale(segment.BaseOffset);
     }
 
-    private bool IsDurable(OffsetRange corrupt) => corrupt.To <= DurableEnd || _isSameBoot;
+    /// <summary>With <c>write.caching</c>, a segment is unflushed for days, but what the superblock has as committed is seconds old.</summary>
+    private bool IsDurable(OffsetRange corrupt) =>
+        _isSameBoot || corrupt.To <= Offset.Max(_known.Flushed, Offset.Min(checkpoint.HighWatermark, _known.HighWatermark));
+
+    /// <summary>Tells offsets to repair from those at which the log ends.</summary>
+    /// <param name="isFollowed">True if an intact batch follows them in their segment.</param>
+    private bool IsCorruption(LogSegment segment, OffsetRange bad, bool isFollowed)
+    {
+        if (isFollowed) return IsDurable(bad);
+        var isShort = _folder.BytesOf(segment.Id, SegmentName.Log) < segment.SizeBytes;
+        if (segment == _segments[^1]) return !isShort && bad.To <= _known.Flushed;
+        return isShort ? _isSameBoot || bad.To <= _known.Flushed : IsDurable(bad);
+    }
 
     /// <summary>Returns the offset after the last batch to keep.</summary>
     private Offset FindEnd()
@@ -256,11 +268,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             for (var isFound = true; isFound;)
             {
                 isFound = walk.MoveNext();
-                // Without a later batch, only the flush and the length of the file show that the bytes were once intact.
-                var isKept = isFound || segment != _segments[^1]
-                    ? IsDurable(walk.Gap)
-                    : walk.Gap.To <= _known.Flushed && _folder.BytesOf(segment.Id, SegmentName.Log) >= segment.SizeBytes;
-                if (!walk.Gap.IsEmpty && !isKept)
+                if (!walk.Gap.IsEmpty && !IsCorruption(segment, walk.Gap, isFollowed: isFound))
                 {
                     RejectUnreadable(segment, walk);
                     return end;
