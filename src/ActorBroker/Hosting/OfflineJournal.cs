@@ -48,7 +48,9 @@ internal sealed class OfflineJournal : IDisposable
         try
         {
             var stored = store.Load() ?? throw new InvalidDataException(none);
-            var voter = new QuorumVoter(broker, stored, NewDisk, QuorumLimits.Default);
+            // A voter that has lost its state needs a disk id, and no other recovery has the same time and broker.
+            var newDisk = new UInt128((ulong)time.GetUtcNow().UtcTicks, (ulong)broker.Value);
+            var voter = new QuorumVoter(broker, stored, () => newDisk, QuorumLimits.Default);
             if (voter.Voters is null) throw new InvalidDataException(none);
             return opened = new OfflineJournal(store, broker, voter, new JournalRecovery(broker, voter, intact, JournalUpgrade.Apply));
         }
@@ -70,8 +72,6 @@ internal sealed class OfflineJournal : IDisposable
     }
 
     public void Dispose() => _store.Abandon();
-
-    private static UInt128 NewDisk() => BitConverter.ToUInt128(Guid.NewGuid().ToByteArray());
 
     private static string JournalIn(ILogFileSystem files, string directory) =>
         ControllerStorage.FindJournal(files, Path.Combine(directory, DirectoryOwnership.MetadataFolder));
