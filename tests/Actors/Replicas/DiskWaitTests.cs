@@ -34,6 +34,7 @@ public sealed class DiskWaitTests : ReplicaTest
 
         var read = TestRead.At(10);
         read.OnlyCommitted = onlyCommitted;
+        read.MaxBytes = 2 * Frame.FullBytes; // After a large read, the next segment would be read ahead.
         Assert.Equal(new Offset(10), (await Read(replica, read)).Range!.FirstOffset);
         read.Release();
         Assert.Equal([".frames", ".log"], loadedByServingThread.Keys.Select(Path.GetExtension).Order());

@@ -86,17 +86,13 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         var first = Batch(0, 2, records: 2);
         WriteLog([.. first, .. Batch(2, 2, records: 2)], flippedBit: 8 * (first.Length + LastByteOfEpoch));
         var assign = Assignment(epoch: new(9), replicas: [One, Two], leader: Two);
-        assign = assign with { Image = assign.Image with { Isr = [Two], Elr = isEligible ? [One] : [] } };
-        await AssignAsync(assign);
+        await AssignAsync(assign with { Image = assign.Image with { Isr = [Two], Elr = isEligible ? [One] : [] } });
 
-        // The controller takes a replica with this fault out of the ELR.
         var report = await Received<FaultReport>(_reports);
-        Assert.Equal(new(One, ReplicaFaultKind.Truncated, new(2), new(4)), Assert.Single(report.Faults));
-        var health = PartitionHealth.Healthy with { Faults = report.Faults };
-        await AssignAsync(assign with { Image = assign.Image with { Elr = [], Health = health, PartitionEpoch = 99 } });
+        Assert.Equal(new(One, ReplicaFaultKind.Corrupt, new(2), new(4)), Assert.Single(report.Faults));
         var position = (await Received<ReplicaFetchers.Follow>()).Position;
-        Assert.Equal((new Offset(2), new Epoch(2)), (position.FetchOffset, position.LastFetchedEpoch));
-        var processed = await Fetch(9, 2, [.. Batch(2, 2, records: 2), .. Batch(4, 2, records: 2)], highWatermark: 6);
+        Assert.Equal((new Offset(4), new Epoch(2)), (position.FetchOffset, position.LastFetchedEpoch));
+        var processed = await Fetch(9, 4, Batch(4, 2, records: 2), highWatermark: 6);
         Assert.Equal((true, new Offset(6), new Epoch(2)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch));
     }
 
