@@ -81,6 +81,10 @@ internal sealed record LogConfig
     /// <summary>True if the topic asks for flushes. Otherwise the log is flushed only after a segment was closed.</summary>
     public bool HasFlushRule => FlushMessages != long.MaxValue || FlushMs != long.MaxValue;
 
+    /// <summary>Each flush also makes the record of its end durable, which takes a second flush. Damage after a power cut is then never
+    /// mistaken for a torn write.</summary>
+    public bool FlushesMark { get; init; }
+
     /// <summary>The value of <c>message.timestamp.type</c>.</summary>
     public TimestampType TimestampType { get; init; } = TimestampType.CreateTime;
 

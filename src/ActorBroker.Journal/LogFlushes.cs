@@ -64,7 +64,7 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
         var flush = new PendingFlush(log.Files, log.Directory, log.LogEndOffset)
         {
             Truncations = log.Truncations,
-            ClosesSegment = _rolls > 0,
+            FlushesMark = log.Config.FlushesMark || _rolls > 0, // With write.caching, only a roll causes a flush.
             FlushesNames = _hasUnflushedNames && log.HasFolder,
         };
         foreach (var segment in unflushed)

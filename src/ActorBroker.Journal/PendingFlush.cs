@@ -33,8 +33,8 @@ internal sealed class PendingFlush
     /// <summary>The file that gets the <see cref="FlushedMark"/> after the flush, or null.</summary>
     internal FrameFile? Marked { get; set; }
 
-    /// <summary>Makes the mark durable too. With <c>write.caching</c>, no other flush would.</summary>
-    internal bool ClosesSegment { get; init; }
+    /// <inheritdoc cref="LogConfig.FlushesMark"/>
+    internal bool FlushesMark { get; init; }
 
     internal WriteBackStep? Step { get; init; }
 
@@ -105,7 +105,7 @@ internal sealed class PendingFlush
             Do(frames.Shared, (shared, opened) =>
             {
                 frames.WriteMark(opened, new(Truncations, UpTo));
-                if (ClosesSegment) shared.Flush();
+                if (FlushesMark) shared.Flush();
             });
         }
         catch (IOException e) when (LogStorageException.KindOf(e)

@@ -23,7 +23,7 @@ public class ArchitectureTests
     {
         Assert.Equal(["LogAppender"], CallersOf("ActorBroker.Replicas.AppendRequest", "set_Header"));
         Assert.Equal(["LogAppender"], CallersOf("ActorBroker.Protocol.Records.RecordBatchValidator", "CheckProduce", "CheckTopic"));
-        Assert.Equal(["LeaderAppends", "VoterStore"], CallersOf("ActorBroker.Journal.PartitionLog", "Stage"));
+        Assert.Equal(["LeaderAppends", "VoterStore"], CallersOf("ActorBroker.Journal.LogAppending", "Stage"));
     }
 
     /// <summary>Fetch sends the files unread, and its receivers check the CRCs. The <c>VoterStore</c> checks the controller's
@@ -118,7 +118,7 @@ public class ArchitectureTests
             ["BuiltInFiles.cs", "TextInput.cs"],
             SourcesWith(@"StreamReader|File\.(ReadAllText|ReadAllLines|ReadLines|OpenText)|\.OpenText\(|Console\.(In|ReadLine)\b|PemFile"));
         Assert.Equal(
-            ["AlarmFile.cs", "CertificateFiles.cs", "EntryPrinter.cs", "ProduceCommand.cs", "TextInput.cs"],
+            ["AlarmFile.cs", "CertificateFiles.cs", "ProduceCommand.cs", "TextInput.cs"],
             SourcesWith(@"File\.(ReadAllBytes|OpenRead)"));
     }
 

@@ -234,7 +234,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         if (!corrupt.IsEmpty && IsDurable(corrupt)) _damage.MarkStale(segment.BaseOffset);
     }
 
-    /// <summary>With <c>write.caching</c>, a segment is unflushed for days, but what the superblock has as committed is seconds old.</summary>
+    /// <summary>With <c>write.caching</c>, a segment is unflushed for days, but the superblock's high watermark is seconds old.</summary>
     private bool IsDurable(OffsetRange corrupt) =>
         _isSameBoot || corrupt.To <= Offset.Max(_known.Flushed, Offset.Min(checkpoint.HighWatermark, _known.HighWatermark));
 

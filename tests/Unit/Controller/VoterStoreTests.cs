@@ -93,5 +93,25 @@ public sealed class VoterStoreTests
         Assert.Equal(snapshot.End, afterPowerCut.Load()?.Snapshot?.End);
     }
 
+    /// <summary>If it counted as a torn write, the voter would help to elect a controller that lacks it.</summary>
+    [Fact]
+    public void A_flushed_entry_that_is_cut_off_after_a_power_cut_is_known_to_be_lost()
+    {
+        var store = Open();
+        store.Run(new VoterEffect.SaveMeta(Vote));
+        for (var offset = 0; offset < 3; offset++)
+        {
+            store.Run(new VoterEffect.Write(new(offset), [new(Vote.VotedEpoch, new byte[50])]));
+            store.Flush();
+        }
+        store.Abandon();
+        _disk.CutPower();
+        var segment = Path.Combine(Folder, "entries-0", "00000000000000000000.log");
+        _disk.WriteAll(segment, _disk.ReadAll(segment)[..^1]);
+
+        using var afterPowerCut = Open();
+        Assert.Equal(3, afterPowerCut.Load()?.LostEnd?.Value);
+    }
+
     private VoterStore Open() => VoterStore.Open(_disk, Folder, static () => 1000, NullLogger.Instance);
 }

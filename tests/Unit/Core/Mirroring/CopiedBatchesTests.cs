@@ -48,7 +48,8 @@ public class CopiedBatchesTests
     public void A_log_can_start_far_beyond_the_offsets_of_one_segment_and_forgets_its_producers_there()
     {
         var start = new Offset(100_000_000_000);
-        var place = new LogPlace(new InMemoryFileSystem(TimeProvider.System), "t-0", new("t", 0), new(1));
+        var place = new LogPlace(new InMemoryFileSystem(TimeProvider.System), "data/t-0", new("t", 0), new(1));
+        place.Files.CreateDirectory("data");
         using (var log = Open())
         {
             Append(log, [BatchAt(0, 1, producer: 5)]);

@@ -18,7 +18,8 @@ public class KafkaBatchesTests
     [Fact]
     public void A_sealed_copy_survives_recovery_and_has_the_records_that_Kafka_returned()
     {
-        var place = new LogPlace(new InMemoryFileSystem(TimeProvider.System), "t-0", new("t", 0), new(1));
+        var place = new LogPlace(new InMemoryFileSystem(TimeProvider.System), "data/t-0", new("t", 0), new(1));
+        place.Files.CreateDirectory("data");
         using (var log = Open(place))
         {
             Append(log, CopiedBatches.After(Offset.Zero, File.ReadAllBytes($"{Sample}.bin"), out var end));

@@ -142,7 +142,7 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
-    public void The_hole_that_a_later_entry_leaves_in_a_shortened_index_is_detected_after_a_restart()
+    public void The_hole_that_a_later_entry_leaves_in_a_shortened_index_is_filled_at_a_restart()
     {
         using (var filled = Filled(_disk, later: 0)) filled.Close(clean: true);
         using (var shortened = _disk.Open(Config))
@@ -154,11 +154,8 @@ public sealed class CorruptTransactionTests
         }
         using var log = _disk.Open(Config);
 
-        Assert.Null(AbortedAtStart(log));
-        Assert.True(log.Damage.CanRebuild);
-        Assert.True(log.Scrub().HasFoundWrongIndex);
-        log.ApplyRetention(TestBatch.Time);
         Assert.Equal([Producer, Producer], AbortedAtStart(log)!);
+        Assert.False(log.Scrub().HasFoundWrongIndex);
     }
 
     [Fact]

@@ -97,12 +97,14 @@ public sealed class DirectoryDowngradeTests
     }
 
     [Theory]
-    [InlineData(0, "corrupt or missing records")]
-    [InlineData(2, "has lost its records")]
-    public void A_damaged_log_is_rejected_and_stays_reported(int segment, string message)
+    [InlineData(0, false, "corrupt or missing records")]
+    [InlineData(2, false, "corrupt or missing records")]
+    [InlineData(2, true, "has lost its records")]
+    public void A_damaged_log_is_rejected_and_stays_reported(int segment, bool isShortened, string message)
     {
         var path = _current.Paths(FolderOf(Orders)).Where(each => each.EndsWith(".log", StringComparison.Ordinal)).ElementAt(segment);
-        _current.Files.FlipBit(path, (8L * _current.Files.ReadAll(path).Length) - 1);
+        if (isShortened) _current.Files.WriteAll(path, _current.Files.ReadAll(path)[..^1]);
+        else _current.Files.FlipBit(path, (8L * _current.Files.ReadAll(path).Length) - 1);
         Assert.Contains(message, Assert.Throws<LogStorageException>(_current.Downgrade).Message, StringComparison.Ordinal);
 
         using var directory = _current.Open();

@@ -26,6 +26,7 @@ internal sealed class VoterStore : IDisposable
         SegmentMs = long.MaxValue,
         CleanupDelete = false,
         FileDeleteDelayMs = 0,
+        FlushesMark = true,
     };
 
     private readonly LogDirectory _directory;
