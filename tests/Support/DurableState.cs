@@ -71,6 +71,15 @@ internal sealed class DurableState
         Apply(new(NameChangeKind.Delete, directory));
     }
 
+    /// <summary>Adds a file and its folders as if they had been flushed.</summary>
+    public void Restore(string path, DurableFile file)
+    {
+        path = Paths.Native(path);
+        _files[path] = file;
+        for (var folder = Path.GetDirectoryName(path); !string.IsNullOrEmpty(folder); folder = Path.GetDirectoryName(folder))
+            _directories.Add(folder);
+    }
+
     public DurableState Copy()
     {
         var copies = new Dictionary<DurableFile, DurableFile>();
@@ -188,6 +197,32 @@ internal sealed class DurableFile
         _unflushed.Add(new(lengthBytes, null));
     }
 
+    /// <summary>Changes a range of the flushed bytes and of each unflushed write.</summary>
+    public void Overwrite(int position, ReadOnlySpan<byte> bytes)
+    {
+        Patch(_bytes.AsSpan(0, _length), position, bytes);
+        for (var i = 0; i < _unflushed.Count; i++)
+        {
+            // A copy of this file may share the array.
+            if (_unflushed[i].Bytes?.ToArray() is not { } written) continue;
+            Patch(written, position - (int)_unflushed[i].Position, bytes);
+            _unflushed[i] = _unflushed[i] with { Bytes = written };
+        }
+    }
+
+    /// <summary>Removes everything from a position on, flushed or not.</summary>
+    public void Truncate(int lengthBytes)
+    {
+        if (lengthBytes <= Unreadable?.Start.Value) Unreadable = null;
+        if (lengthBytes < _length) Apply(new(lengthBytes, null), 0);
+        for (var i = 0; i < _unflushed.Count; i++)
+        {
+            var (position, bytes) = _unflushed[i];
+            var start = Math.Min(position, lengthBytes);
+            _unflushed[i] = new(start, bytes?[..(int)Math.Min(bytes.Length, lengthBytes - start)]);
+        }
+    }
+
     public void Flush()
     {
         foreach (var change in _unflushed) Apply(change, change.Bytes?.Length ?? 0);
@@ -209,6 +244,14 @@ internal sealed class DurableFile
             Apply(change, fate == 1 ? change.Bytes?.Length ?? 0 : random.Next((change.Bytes?.Length ?? 0) + 1));
         }
         _unflushed.Clear();
+    }
+
+    /// <param name="position">Where the bytes begin, relative to the target. They may reach past both of its ends.</param>
+    private static void Patch(Span<byte> target, int position, ReadOnlySpan<byte> bytes)
+    {
+        var start = Math.Max(position, 0);
+        var end = Math.Min(position + bytes.Length, target.Length);
+        if (start < end) bytes[(start - position)..(end - position)].CopyTo(target[start..]);
     }
 
     private void Apply(Change change, int count)

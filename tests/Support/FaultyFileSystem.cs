@@ -16,6 +16,11 @@ internal enum FileCallKind
 /// <param name="Bytes">Of a truncation: the length before it.</param>
 internal readonly record struct FileCall(FileCallKind Kind, string Path, long Position, long Bytes);
 
+/// <param name="Path">The path by which the file was opened.</param>
+/// <param name="Replaced">What the same range held before, with zeros past the end of the file.</param>
+/// <param name="Unreadable">The file's bad sectors, or null if it has none.</param>
+internal sealed record FileWrite(string Path, int Position, byte[] Bytes, byte[] Replaced, Range? Unreadable);
+
 /// <summary>
 /// A disk whose calls a test can watch, delay and fail. It is in memory, where its power can be cut too, or passes the calls on
 /// to another disk.
@@ -45,6 +50,9 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
 
     /// <summary>Called for each call to an open file.</summary>
     public Action<FileCall>? Watch { get; set; }
+
+    /// <summary>Raised before each write, which may still fail.</summary>
+    public event Action<FileWrite>? Writing;
 
     /// <summary>Calls with the path for each read of a file.</summary>
     public void WatchReads(Action<string> onRead) => Watch = call =>
@@ -312,12 +320,14 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
         public void Write(ReadOnlySpan<byte> bytes, long position)
         {
             disk.Watch?.Invoke(new(FileCallKind.Write, path, position, bytes.Length));
+            disk.Writing?.Invoke(Describe(bytes.ToArray(), position));
             WritePart(bytes, position);
         }
 
         public void Write(IReadOnlyList<ReadOnlyMemory<byte>> buffers, long position)
         {
             disk.Watch?.Invoke(new(FileCallKind.Write, path, position, buffers.Sum(buffer => (long)buffer.Length)));
+            disk.Writing?.Invoke(Describe([.. buffers.SelectMany(buffer => buffer.ToArray())], position));
             foreach (var buffer in buffers)
             {
                 WritePart(buffer.Span, position);
@@ -363,6 +373,13 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
         }
 
         public void Dispose() => file.Dispose();
+
+        private FileWrite Describe(byte[] bytes, long position)
+        {
+            var replaced = new byte[bytes.Length];
+            file.Read(replaced, position);
+            return new(path, (int)position, bytes, replaced, durable?.Unreadable);
+        }
 
         private void WritePart(ReadOnlySpan<byte> bytes, long position)
         {

@@ -20,6 +20,8 @@ internal sealed partial class ClusterRun
         if (!RunUntil(() => backups.Points.Count >= wanted && IsHealthy(), NewPointLimit))
             return Violation() ?? Unhealthy() ?? $"the backup has added no recovery points in {NewPointLimit} without faults";
         if ((Violation() ?? NotBackedUp(backups.Points[^1], before)) is { } incomplete) return incomplete;
+        // A point may have records that the cluster has lost since.
+        if (_recorder.HasLostAny) return null;
         var logs = FinalLogs();
         foreach (var point in backups.Points)
             if (new PointCheck(point).Difference(logs, MayBeDeletedBefore, _table) is { } difference)
@@ -49,17 +51,17 @@ internal sealed partial class ClusterRun
         select $"the latest recovery point lacks records of {log.Key}").FirstOrDefault();
 
     private Dictionary<TopicPartition, FinalLog> FinalLogs() => (
-        from topic in NewestMetadata().Topics.Values
+        from topic in _oracle.Metadata.Topics.Values
         where topic.Name is not TopicImage.TransactionState
         from partition in topic.Partitions
         let leader = Brokers.First(broker => broker.Id == partition.Leader)
         let replica = new Replica(leader, new(topic.Name, partition.Index))
         let hasHoles = IsCompacted(topic) || LosesFinishedMessages(topic)
-        select (replica.Partition, new FinalLog(topic.Id, replica.Committed(), replica.Files().Start, hasHoles))).ToDictionary();
+        select (replica.Partition, new FinalLog(topic.Id, replica.Committed(), replica.Start, hasHoles))).ToDictionary();
 
     /// <summary>The broker itself deletes the records that queues and delays have finished.</summary>
     private Offset MayBeDeletedBefore(TopicPartition partition) =>
-        ScheduledTopic.Is(partition.Topic) || (IsOfAmqp(NewestMetadata(), partition.Topic) && partition.Topic != AmqpClient.Copy)
+        ScheduledTopic.Is(partition.Topic) || (IsOfAmqp(_oracle.Metadata, partition.Topic) && partition.Topic != AmqpClient.Copy)
             ? new(long.MaxValue)
             : _recorder.DeletedBefore(partition);
 }

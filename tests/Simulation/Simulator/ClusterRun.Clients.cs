@@ -28,6 +28,14 @@ internal sealed partial class ClusterRun
             var number = i;
             World.StartProcess(ClientHosts[i], node => _ = RunAsync(new ClusterClient(node, Hosts), number));
         }
+        World.StartProcess("operator", node =>
+        {
+            var client = new ClusterClient(node, Hosts);
+            _operator = new(client, _recorder, _oracle);
+            _scanner = new(client, _recorder, _oracle);
+            Watch(_operator.RunAsync());
+            Watch(_scanner.RunAsync());
+        });
     }
 
     /// <summary>Each process has a producer for each partition. The first also creates the topic, the second has the

@@ -1,6 +1,5 @@
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
-using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
 using ActorBroker.Tests.Simulation.Simulator.Network;
 using ActorBroker.Tests.Simulation.Simulator.World;
@@ -12,16 +11,8 @@ internal sealed partial class ClusterRun
 {
     private const int MaxFreeBytes = 1500;
 
-    /// <summary>The broker whose disk was replaced or has failed, until it is in sync again. Meanwhile no other broker may lose
-    /// records or stop uncleanly.</summary>
-    private SimulatedBroker? _replaced;
-
     /// <summary>The broker that neither starts nor continues, because its fault lasts.</summary>
     private SimulatedBroker? _broken;
-
-    /// <summary>The partitions whose only replica was on a replaced disk. They have no records, but the controller can't know that and
-    /// rightly reports a loss.</summary>
-    private readonly HashSet<(TopicId Topic, int Index)> _wipedOnlyReplicas = [];
 
     private void Inflict(Fault fault)
     {
@@ -48,9 +39,11 @@ internal sealed partial class ClusterRun
             case FaultKind.PowerLoss:
                 LosePower([.. fault.Hosts.Select(BrokerOf)], fault.Seconds);
                 break;
-            case FaultKind.Damage or FaultKind.Backup or FaultKind.BackupAfterStop or FaultKind.DiskHangs or FaultKind.DiskSlow
-                or FaultKind.WrongClock:
-                InflictOnStorage(fault);
+            case FaultKind.Damage or FaultKind.Backup or FaultKind.BackupAfterStop or FaultKind.DiskHangs or FaultKind.DiskSlow:
+                _storage.Inflict(fault, [.. fault.Hosts.Select(BrokerOf)]);
+                break;
+            case FaultKind.WrongClock:
+                BrokerOf(fault.Hosts[0]).SetClockSkew(TimeSpan.FromSeconds(fault.Seconds));
                 break;
             default:
                 if (BrokerOf(fault.Hosts[0]) is { Node: { State: not NodeState.Ended } node } broker) Inflict(fault, broker, node);
@@ -63,8 +56,7 @@ internal sealed partial class ClusterRun
         switch (fault.Kind)
         {
             case FaultKind.Crash:
-                if (!MayEndUncleanly(broker)) return;
-                Crash(broker);
+                broker.Crash();
                 StartAfter(broker, fault.Seconds);
                 break;
             case FaultKind.Pause:
@@ -91,40 +83,27 @@ internal sealed partial class ClusterRun
 
     private void LosePower(SimulatedBroker[] brokers, double seconds)
     {
-        // Without a flush acknowledged records are only in the page caches of the in-sync replicas. So after one broker has lost
-        // some, no other one may lose power or stop uncleanly before that broker is in sync again (KIP-966).
-        if (!_features.Flushes && brokers.Length > 1) brokers = brokers[..1];
-        foreach (var broker in brokers.Where(MayLoseRecords))
+        foreach (var broker in brokers)
         {
-            broker.LosePower(World.Random);
+            _storage.CutPower(broker);
             StartAfter(broker, seconds);
-            _unclean[broker] = true;
             // Sometimes the power fails again during recovery.
             if (World.Random.Next(3) == 0) LosePowerAfter(broker, World.Random.Next(60));
         }
     }
 
-    /// <summary>No other broker may have lost records that then only this one has.</summary>
-    private bool MayEndUncleanly(SimulatedBroker broker) =>
-        (_features.Flushes && _replaced is null) || !_unclean.Any(other => other.Key != broker && other.Value);
-
-    private bool MayLoseRecords(SimulatedBroker broker) => _replaced is not null
-        ? _replaced == broker
-        : _features.Flushes || _unclean.Keys.All(other => other == broker);
-
     private void LosePowerAfter(SimulatedBroker broker, int changes)
     {
         broker.Disk.PowerFails = () =>
         {
-            if (!broker.IsRunning || changes-- > 0) return false;
+            if (broker is not { IsRunning: true, Node: { } node } || changes-- > 0) return false;
             broker.Disk.PowerFails = null;
-            if (!MayLoseRecords(broker)) return false;
             World.Trace?.Invoke($"### {broker.Host} is about to lose power");
-            broker.Node!.IsMute = true;
-            _unclean[broker] = true;
+            _oracle.Observe();
+            node.IsMute = true;
             World.Schedule(TimeSpan.Zero, () =>
             {
-                broker.LosePower(World.Random);
+                _storage.CutPower(broker);
                 StartAfter(broker, 1);
             });
             return true;
@@ -163,47 +142,21 @@ internal sealed partial class ClusterRun
         var folder = broker.Folders[World.Random.Next(broker.Folders.Length)];
         switch (fault.Kind)
         {
-            case FaultKind.DiskFull when MayEndUncleanly(broker):
-                // If the broker stops meanwhile, it may not have enough space for a clean stop.
-                _unclean.TryAdd(broker, false);
+            case FaultKind.DiskFull:
                 broker.Disk.FreeBytes = World.Random.Next(MaxFreeBytes);
                 RepairAfter(broker, fault.Seconds);
                 break;
-            case FaultKind.DiskFails when IsReplicated(broker):
-                LosesRecords(broker);
+            case FaultKind.DiskFails:
+                broker.Voter.Starts();
                 broker.FailDisk(folder, onFlush: World.Random.Next(2) == 0);
                 RepairAfter(broker, fault.Seconds);
                 break;
-            case FaultKind.DiskReplaced when IsReplicated(broker):
-                Replace(broker, World.Random.Next(2) == 0 ? [folder] : [.. broker.Folders]);
+            case FaultKind.DiskReplaced:
+                foreach (var replaced in World.Random.Next(2) == 0 ? [folder] : broker.Folders) _storage.ReplaceDisk(broker, replaced);
                 StartAfter(broker, fault.Seconds);
                 break;
         }
     }
-
-    private void Replace(SimulatedBroker broker, string[] folders)
-    {
-        World.Trace?.Invoke($"### {broker.Host} loses {string.Join(',', folders)}");
-        broker.Crash();
-        foreach (var folder in folders) broker.Disk.Replace(folder);
-        if (NewestMetadata().Topic(Administrator.Reused) is { } unused)
-            _wipedOnlyReplicas.UnionWith(unused.Partitions.Where(p => p.Replicas.Except(p.Adding).SequenceEqual([broker.Id]))
-                .Select(p => (unused.Id, p.Index)));
-        _reverted = broker;
-        LosesRecords(broker);
-    }
-
-    private void LosesRecords(SimulatedBroker broker)
-    {
-        _unclean[broker] = true;
-        _replaced = broker;
-        broker.Voter.Starts();
-    }
-
-    /// <summary>Are all other brokers in sync, so that this one may lose its records?</summary>
-    private bool IsReplicated(SimulatedBroker broker) =>
-        MayLoseRecords(broker) && Brokers.All(b => b == broker || (IsInSync(b) && b is { HasFailedDisk: false, Voter.Counts: true }))
-        && !IsNeededForRepair(broker);
 
     private void RepairAfter(SimulatedBroker broker, double seconds)
     {
@@ -221,7 +174,7 @@ internal sealed partial class ClusterRun
         World.Trace?.Invoke($"### {broker.Host} has its disks repaired");
         broker.RepairDisks();
         if (!broker.HasFailedDisk) return;
-        broker.LosePower(World.Random);
+        _storage.CutPower(broker);
         StartAfter(broker, 1);
     }
 }

@@ -43,10 +43,8 @@ internal sealed partial class ClusterRun
     }
 
     /// <returns>The failure; null: none.</returns>
-    private string? ServesWithLastingFault()
+    private string? ServesWithLastingFault(SimulatedBroker broken)
     {
-        // A voter that has lost its disk is no part of a majority, and neither is a broker that is no voter.
-        var broken = _replaced ?? _journal.Victim ?? Brokers[World.Random.Next(Brokers.Length)];
         SimulatedBroker[] majority = [.. Brokers.Where(b => b != broken)];
         World.Random.Shuffle(majority);
         var fault = (LastingFault)World.Random.Next(Enum.GetValues<LastingFault>().Length);
@@ -83,8 +81,8 @@ internal sealed partial class ClusterRun
     {
         switch (fault)
         {
-            case LastingFault.Dead when MayEndUncleanly(broken):
-                Crash(broken);
+            case LastingFault.Dead:
+                broken.Crash();
                 _broken = broken;
                 break;
             case LastingFault.Paused:

@@ -4,6 +4,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Mirrors;
+using ActorBroker.Tests.Simulation.Simulator.Oracle;
 using ActorBroker.Tests.Simulation.Simulator.Storage;
 using ActorBroker.Tests.Support.Checker;
 
@@ -21,34 +22,19 @@ internal sealed partial class ClusterRun
         .. MirroredTopics.Names,
     ];
 
-    /// <summary>Describes a replica with a corrupt or unreadable file. Returns null if there is none.</summary>
-    private string? Defect() => (
-        from replica in Brokers[0].Metadata.Topics.Values.SelectMany(ReplicasOf)
-        let defect = replica.Files().Defect()
-        where defect is not null
-        select $"on {replica.Broker.Host}, {defect}").FirstOrDefault();
-
-    /// <summary>Describes two replicas of a topic without compaction that have different batches, or of a queue that have different
-    /// messages. Returns null if there are none.</summary>
+    /// <summary>Describes two replicas of a queue that have different messages, or of a topic without compaction that start or end at
+    /// different offsets. Returns null if there are none.</summary>
     private string? Unequal() => (
         from topic in Brokers[0].Metadata.Topics.Values
         where !IsCompacted(topic)
         from replicas in ReplicasOf(topic).GroupBy(replica => replica.Partition)
+        let first = replicas.First()
         from replica in replicas.Skip(1)
-        let difference = LosesFinishedMessages(topic)
-            ? QueueDifference(replicas.First(), replica)
-            : replicas.First().Files().DifferenceTo(replica.Files())
+        let difference = LosesFinishedMessages(topic) ? QueueDifference(first, replica)
+            : first.Bounds == replica.Bounds ? null
+            : $"they have the offsets {first.Bounds} and {replica.Bounds}"
         where difference is not null
-        select $"{replica.Partition} differs on {replicas.First().Broker.Host} and {replica.Broker.Host}: {difference}").FirstOrDefault();
-
-    /// <summary>Describes a replica whose first records are gone although nobody deleted them. Returns null if there is none.</summary>
-    private string? Shortened() => (
-        from topic in Brokers[0].Metadata.Topics.Values
-        where !IsCompacted(topic) && !IsOfAmqp(Brokers[0].Metadata, topic.Name)
-        from replica in ReplicasOf(topic)
-        let start = replica.Files().Start
-        where start > _recorder.DeletedBefore(replica.Partition)
-        select $"{replica.Partition} on {replica.Broker.Host} has lost the records before offset {start}").FirstOrDefault();
+        select $"{replica.Partition} differs on {first.Broker.Host} and {replica.Broker.Host}: {difference}").FirstOrDefault();
 
     private bool IsCompacted(TopicImage topic) =>
         Brokers[0].Metadata.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault("cleanup.policy") == "compact";
@@ -63,13 +49,13 @@ internal sealed partial class ClusterRun
     {
         var mine = one.Committed();
         var theirs = other.Committed();
-        var start = Offset.Max(one.Files().Start, other.Files().Start);
+        var start = Offset.Max(one.Start, other.Start);
         if (Offset.Max(mine.End, start) != Offset.Max(theirs.End, start)) return $"they end at {mine.End} and at {theirs.End}";
         foreach (var offset in mine.Entries.Concat(theirs.Entries).GroupBy(entry => entry.Offset))
         {
             if (offset.Key < start) continue;
             if (offset.Distinct().Count() > 1) return $"they have {offset.First()} and {offset.Last()}";
-            if (offset.Count() == 1 && !_amqp.IsFinished(one.Partition.Topic, offset.First().Value ?? ""))
+            if (offset.Count() == 1 && !HasLostMessages() && !_amqp.IsFinished(one.Partition.Topic, offset.First().Value ?? ""))
                 return $"only one has the unfinished message {offset.First()}";
         }
         return null;
@@ -79,7 +65,7 @@ internal sealed partial class ClusterRun
     /// the producers wrote. Returns null if there is none.</summary>
     private string? Diverged()
     {
-        foreach (var topic in Brokers[0].Metadata.Topics.Values.Where(IsCompacted))
+        foreach (var topic in Brokers[0].Metadata.Topics.Values.Where(topic => IsCompacted(topic) && !_recorder.HasLost(topic.Name)))
         {
             if (topic.Name == EventWriter.Topic) continue; // It is no table. Its writers compare what each leader returns.
             foreach (var replicas in ReplicasOf(topic).GroupBy(replica => replica.Partition))
@@ -111,7 +97,7 @@ internal sealed partial class ClusterRun
     /// null if there is none.</summary>
     private string? NotForwarded()
     {
-        if (!_features.Exchanges) return null;
+        if (!_features.Exchanges || _recorder.HasLost([ExchangeTopic, .. BoundTopics])) return null;
         List<string> expected = [.. _recorder.AcknowledgedValues(ExchangeTopic)];
         foreach (var replica in BoundTopics.SelectMany(name => ReplicasOf(Brokers[0].Metadata.Topic(name)!)))
             if (Difference(expected, [.. replica.Committed().Values.Select(value => value ?? "null")]) is { } difference)
@@ -125,6 +111,7 @@ internal sealed partial class ClusterRun
         if (!_features.Sinks) return null;
         foreach (var topic in TopicsWithSinks.Select(name => Brokers[0].Metadata.Topic(name)).OfType<TopicImage>())
         {
+            if (_recorder.HasLost(topic.Name)) continue;
             var expected = topic.Name == Teller.Topic
                 ? ReplicasOf(topic).DistinctBy(replica => replica.Partition).SelectMany(replica => replica.Committed().Values)
                 : _recorder.AcknowledgedValues(topic.Name);
@@ -135,7 +122,7 @@ internal sealed partial class ClusterRun
     }
 
     /// <summary>Describes a promoted replica or a group that differs from the mirror's source. Returns null if there is none.</summary>
-    private string? NotMirrored() => _mirror?.Difference(partition =>
+    private string? NotMirrored() => _recorder.HasLost(MirroredTopics.Names) ? null : _mirror?.Difference(partition =>
         from replica in ReplicasOf(Brokers[0].Metadata.Topic(partition.Topic)!)
         where replica.Partition == partition
         select (replica.Broker.Host, replica.Committed()));
@@ -146,11 +133,15 @@ internal sealed partial class ClusterRun
         foreach (var owed in (Func<string?>[])[_amqp.Undelivered, _amqp.NotExpired])
         {
             AdvanceClocks();
-            if (!RunUntil(() => owed() is null && IsHealthy(), SettleLimit)) return owed() ?? Unhealthy();
+            if (!RunUntil(() => (HasLostMessages() || owed() is null) && IsHealthy(), SettleLimit)) return Unhealthy() ?? owed();
         }
+        if (HasLostMessages()) return null;
         return ReplicasOf(Brokers[0].Metadata.Topic(AmqpClient.Copy)!)
             .Select(replica => _amqp.History.Unflagged(AmqpClient.Copy, replica.Committed().Values)).FirstOrDefault(why => why is not null);
     }
+
+    private bool HasLostMessages() =>
+        _recorder.HasLost([ExchangeTopic, .. _oracle.Metadata.Topics.Keys.Where(topic => IsOfAmqp(_oracle.Metadata, topic))]);
 
     /// <summary>Describes missing, surplus and repeated values. Returns null if there are none.</summary>
     public static string? Difference(List<string> expected, List<string> found)
@@ -164,22 +155,25 @@ internal sealed partial class ClusterRun
     private History History()
     {
         var image = Brokers[0].Metadata;
-        return _recorder.History(
+        var history = _recorder.History(
             from topic in image.Topics.Values
             where !topic.IsInternal && !CheckedInOtherWays.Contains(topic.Name) && !IsOfAmqp(image, topic.Name)
-            from log in Logs(topic)
-            select log,
+            where !_oracle.Losses.Any(ledger => Feeds(ledger.Partition.Topic, topic.Name))
+            from replica in ReplicasOf(topic)
+            select replica.Log(),
             from topic in image.Topics.Values
             from partition in topic.Partitions
-            select new InSyncReplicas(new(topic.Name, partition.Index), partition.Replicas, partition.Isr))
-            with
+            select new InSyncReplicas(new(topic.Name, partition.Index), partition.Replicas, partition.Isr));
+        if (_recorder.HasLost(Topic, SimulatedOptions.DeadLetterTopic))
+            return history with { Commits = [], Planned = [], Received = [], Owned = [], Deliveries = [] };
+        return history with
         {
             Complete = _features.Members > 0 ? [new(MembersGroup, Topic)] : [],
             Shared = _features.Shares
                 ?
                 [
                     new(ShareGroup, Topic,
-                        [.. Logs(image.Topic(SimulatedOptions.DeadLetterTopic)!).First().Records.Select(record => record.Value!)])
+                        [.. ReplicasOf(image.Topic(SimulatedOptions.DeadLetterTopic)!).First().Committed().Values.OfType<string>()])
                     {
                         MayBeDeleted = image.Topic(Topic)!.Partitions.Select(partition => new TopicPartition(Topic, partition.Index))
                             .ToDictionary(partition => partition, _recorder.DeletedBefore),
@@ -187,11 +181,9 @@ internal sealed partial class ClusterRun
                 ]
                 : [],
         };
-    }
 
-    private IEnumerable<ReplicaLog> Logs(TopicImage topic) =>
-        ReplicasOf(topic)
-            .Select(replica => DataDirectory.Read(replica.Disk(), replica.Directory, replica.Broker.Id, replica.Partition));
+        static bool Feeds(string source, string topic) => source == topic || (topic == DelayedTopic && ScheduledTopic.Is(source));
+    }
 
     private IEnumerable<Replica> ReplicasOf(TopicImage topic) =>
         from partition in topic.Partitions
@@ -201,17 +193,24 @@ internal sealed partial class ClusterRun
 
     private sealed record Replica(SimulatedBroker Broker, TopicPartition Partition)
     {
-        public string Directory =>
-            Broker.Folders.Single(folder => Broker.Disk.DirectoryExists(DataDirectory.FolderOf(Broker.Disk, folder, Partition)));
+        public Offset Start => Broker.Replica(Partition)?.LogStart ?? Offset.None;
 
-        public FaultyFileSystem Disk() => DeletedCorruption.Without(Broker.Disk, Directory, Partition);
+        public (Offset Start, Offset End) Bounds => (Start, Offset.Max(Start, Committed().End));
 
-        public ReplicaFiles Files() => new(Disk(), Directory, Partition);
+        public CommittedLog Committed() => new(Broker, Partition);
 
-        public CommittedLog Committed() => new(Disk(), DataDirectory.FolderOf(Broker.Disk, Directory, Partition));
+        public ReplicaLog Log() => new(
+            Broker.Id, Partition, Start, Broker.Replica(Partition)?.HighWatermark ?? Offset.None,
+            [
+                .. from batch in Broker.BatchesOf(Partition)
+                   let isControl = batch.Header.Attributes.IsControl
+                   from record in WrittenBatch.RecordsOf(batch)
+                   where record.Offset >= Start
+                   select new LoggedRecord(record.Offset, batch.Header.LeaderEpoch, record.Key, isControl ? null : record.Value, isControl),
+            ]);
     }
 
     /// <summary>The AMQP workload checks the topics of its queues and delayed exchanges by their deliveries.</summary>
-    private static bool IsOfAmqp(MetadataImage image, string topic) =>
+    public static bool IsOfAmqp(MetadataImage image, string topic) =>
         image.Queue(topic) is { IsDurable: true } || image.Routes.OfDelayTopic(topic) is not null;
 }

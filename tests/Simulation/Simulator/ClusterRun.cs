@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Journal.Directories;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Backups;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
 using ActorBroker.Tests.Simulation.Simulator.Mirrors;
+using ActorBroker.Tests.Simulation.Simulator.Oracle;
 using ActorBroker.Tests.Simulation.Simulator.Storage;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using ActorBroker.Tests.Support.Checker;
@@ -17,7 +17,7 @@ namespace ActorBroker.Tests.Simulation.Simulator;
 /// <summary>
 /// Runs three brokers, producers and consumers under the faults of one seed. Then the faults of a majority end, which must
 /// serve while the other broker stays broken. Then all faults end, and the cluster must recover with all replicas in sync and all
-/// acknowledged records.
+/// committed records that the <see cref="StorageOracle"/> has not seen destroyed.
 /// </summary>
 internal sealed partial class ClusterRun : IDisposable
 {
@@ -36,8 +36,9 @@ internal sealed partial class ClusterRun : IDisposable
 
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(0.5);
     private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RepairLimit = TimeSpan.FromSeconds(90);
 
-    /// <summary>The time without writes after which each replica has checkpointed its high watermark.</summary>
+    /// <summary>The time without writes after which each replica knows the final high watermark.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(12);
 
     private readonly Recorder _recorder;
@@ -56,13 +57,13 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly BackupTool _backupTool;
     private readonly BackupWorkload? _backup;
     private readonly MirrorRun? _mirror;
+    private readonly StorageOracle _oracle;
+    private readonly StorageFaults _storage;
+    private Operator? _operator;
+    private Scanner? _scanner;
     private Auditor? _auditor;
     private Administrator? _administrator;
     private VoterChanger? _voterChanger;
-
-    /// <summary>The brokers that stopped uncleanly, or may do so because a disk is full, and have not been in sync since. The
-    /// value tells whether the broker may have lost records.</summary>
-    private readonly Dictionary<SimulatedBroker, bool> _unclean = [];
 
     /// <param name="seed">Determines the faults, and the order of all steps.</param>
     /// <param name="trace">Receives a description of each step.</param>
@@ -72,28 +73,29 @@ internal sealed partial class ClusterRun : IDisposable
     {
         Seed = seed;
         World = new SimulatedWorld(seed, trace);
-        _recorder = new Recorder(World);
         _features = features ?? Features.Of(seed);
-        _amqp = new(_recorder, Watch);
         _sinkDisk = new(World);
-        _mirror = _features.Mirror ? new(World, _recorder, _features, NewestMetadata, Watch) : null;
-        _backup = _features.Backups ? new(World, _recorder, _amqp.History, NewestMetadata) : null;
+        var backupDisk = _features.Backups ? new BackupDisk(World) : null;
         Brokers =
         [
             .. Enumerable.Range(1, BrokerCount).Select(id => new SimulatedBroker(World, id, BrokerCount, _features, _leaders)
             {
                 SinkDisk = _sinkDisk,
-                BackupDisk = _backup?.Disk,
+                BackupDisk = backupDisk,
             }),
         ];
-        _copies = new(Brokers) { ReplicasMove = _features.Administrator || _features.Balancing };
-        _journal = new(Brokers);
+        _oracle = new(World, Brokers, _leaders, _features, DeletedBefore);
+        _recorder = new Recorder(World, _oracle);
+        _amqp = new(_recorder, Watch);
+        _mirror = _features.Mirror ? new(World, _recorder, _features, () => _oracle.Metadata, Watch) : null;
+        _backup = backupDisk is null ? null : new(World, backupDisk, _recorder, _amqp.History, () => _oracle.Metadata);
         _backupTool = new(Brokers, Features.RandomOf(seed, nameof(Features.Windows)));
-        _storageRandom = Features.RandomOf(seed, nameof(Features.LyingDisks));
+        var storageRandom = Features.RandomOf(seed, nameof(Features.LyingDisks));
+        _storage = new(World, Brokers, _oracle, storageRandom, StartAfter);
         Plan = plan ??
         [
             .. FaultPlan.Of(World.Random, Hosts, ClientHosts, _features.Disks > 1)
-                .Concat(_features.LyingDisks ? StorageFaultPlan.Of(_storageRandom, Hosts, _features.WrongClock) : [])
+                .Concat(_features.LyingDisks ? StorageFaultPlan.Of(storageRandom, Hosts, _features.WrongClock) : [])
                 .OrderBy(fault => fault.AtSeconds),
         ];
     }
@@ -106,6 +108,15 @@ internal sealed partial class ClusterRun : IDisposable
     public SimulatedWorld World { get; }
     public IReadOnlyList<Fault> Plan { get; }
     public ImmutableArray<SimulatedBroker> Brokers { get; }
+
+    /// <summary>The damage that was done so far.</summary>
+    public IReadOnlyList<string> Damages => _storage.Damages;
+
+    /// <summary>The partitions that have lost records.</summary>
+    public IEnumerable<TopicPartition> Losses => _oracle.Losses.Select(ledger => ledger.Partition);
+
+    /// <summary>Why the run has passed without recovering, or null.</summary>
+    public string? EndedEarly { get; private set; }
 
     /// <summary>The offset after the last record that a producer knows to be committed.</summary>
     public Offset AcknowledgedEnd(TopicPartition partition) => _recorder.AcknowledgedEnd(partition);
@@ -120,7 +131,9 @@ internal sealed partial class ClusterRun : IDisposable
         + $"{Brokers.Sum(broker => broker.WindowsFiles?.Violations)} sharing violations, "
         + $"{(_mirror is null ? "" : $"{_mirror}, ")}"
         + $"{(_backup is null ? "" : $"{_backup.Points.Count} recovery points, ")}"
-        + $"{Damages.Count} damages, {_leaders.Count} leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
+        + $"{Damages.Count} damages, losses in [{string.Join(',', Losses)}] ({_oracle.UnknowableLosses} batches without a trace), "
+        + $"{_leaders.Count} leader epochs{_features}, {(EndedEarly is null ? "" : $"ended early: {EndedEarly}, ")}"
+        + $"hashes {World.TraceHash:x} {_recorder.Hash:x}");
 
     public void Dispose()
     {
@@ -132,14 +145,18 @@ internal sealed partial class ClusterRun : IDisposable
     /// <returns>The failure, also for an exception of the simulation itself; null: none.</returns>
     public string? TryExecute()
     {
+        string? failure;
         try
         {
-            return Execute();
+            failure = Execute();
         }
         catch (Exception e) // It is reported like a violation, and the other seeds still run.
         {
-            return Failed(e.ToString());
+            failure = Failed(e.ToString());
         }
+        if (failure is null || !_oracle.Journal.MayForget) return failure;
+        EndedEarly = "a majority of the voters has lost committed metadata without a trace";
+        return null;
     }
 
     /// <returns>The failure; null: none.</returns>
@@ -157,13 +174,18 @@ internal sealed partial class ClusterRun : IDisposable
         }
         Run(begin + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds) - World.Now);
         _backupTool.Stop();
+        if (HasLostQuorum()) return JudgeStop();
         if (!CompletesVoters())
             return Failed(Violation() ?? $"the voters are not complete {SettleLimit} after the last fault: {Unhealthy()}");
-        if (!RepairsDamage())
-            return Failed(Violation() ?? $"not repaired {RepairLimit} after the last fault: {Unhealthy() ?? Defect()}");
-        if (ServesWithLastingFault() is { } stuck) return Failed(Violation() ?? stuck);
+        // The only intact copy of a batch may be on the broker that the liveness check takes away, unless the others are undamaged.
+        var broken = _storage.Victims.Count == 1 ? _storage.Victims.Single() : Brokers[World.Random.Next(Brokers.Length)];
+        if (_storage.Victims.Count > 1 && !RepairsDamage())
+            return Failed(Violation() ?? $"not repaired {RepairLimit} after the last fault: {Unhealthy() ?? _oracle.Defect()}");
+        if (ServesWithLastingFault(broken) is { } stuck) return Failed(Violation() ?? stuck);
         Heal(Brokers);
         _recorder.IsEnding = true;
+        if (!RepairsDamage())
+            return Failed(Violation() ?? $"not repaired {RepairLimit} after the last fault: {Unhealthy() ?? _oracle.Defect()}");
         var isHealthy = RunUntil(() => IsHealthy() && Undone() is null, SettleLimit);
         if (Violation() is { } violation) return Failed(violation);
         if (!isHealthy) return Failed($"not recovered {SettleLimit} after the last fault: {Unhealthy() ?? Undone()}");
@@ -172,10 +194,10 @@ internal sealed partial class ClusterRun : IDisposable
         _sinkDisk.Files.Fault = null;
         if (_features.Sinks) RunUntil(() => IsHealthy() && NotArchived() is null, SettleLimit);
         Run(Quiet);
+        if (ReadsAllReplicas() is { } unread) return Failed(Violation() ?? unread);
         // Leaders may be moving back to their preferred replicas now, and followers may be copying the newest offsets of a group.
-        RunUntil(() => IsHealthy() && (Defect() ?? Unequal() ?? Diverged() ?? NotForwarded() ?? NotMirrored()) is null, Look * 40);
-        if ((Violation() ?? Unhealthy() ?? Undeleted() ?? Defect() ?? Unequal() ?? Shortened()) is { } bad) return Failed(bad);
-        if ((Diverged() ?? NotForwarded() ?? NotArchived() ?? NotMirrored()) is { } late) return Failed(late);
+        RunUntil(() => FinalDifference() is null, Look * 40);
+        if ((Violation() ?? FinalDifference() ?? Undeleted() ?? NotArchived() ?? _oracle.Unreported()) is { } bad) return Failed(bad);
         if (_leaders.Count == 0) return Failed("the brokers' logs had no entry about a leader, so leaders were not checked");
         var anomalies = HistoryChecker.Check(History());
         if (!anomalies.IsEmpty) return Failed(string.Join("\n  ", anomalies.Take(5)) + Count(anomalies.Length));
@@ -193,6 +215,42 @@ internal sealed partial class ClusterRun : IDisposable
         _recorder.HasBegun = true;
         return null;
     }
+
+    /// <summary>Ends all faults if the voters may be unable to elect a controller, and returns whether that is so.</summary>
+    private bool HasLostQuorum()
+    {
+        if (!_oracle.Journal.MayStop) return false;
+        Heal(Brokers);
+        return !RunUntil(() => !_oracle.Journal.MayStop, RepairLimit) && !Brokers.Any(broker => broker.IsServing);
+    }
+
+    /// <summary>A cluster that can't know its metadata must say so.</summary>
+    private string? JudgeStop()
+    {
+        if (Violation() is { } violation) return Failed(violation);
+        if (!RunUntil(() => Brokers.Any(broker => broker.Voter.HasReportedNoQuorum || broker.StartFailed is not null), RepairLimit))
+            return Failed("a majority of the journals is damaged, and the cluster has stopped without saying so");
+        EndedEarly = "a majority of the journals is damaged, and the cluster has stopped";
+        return null;
+    }
+
+    private bool RepairsDamage()
+    {
+        Heal(Brokers);
+        return Damages.Count == 0 || RunUntil(() => IsHealthy() && _oracle.Defect() is null, RepairLimit);
+    }
+
+    /// <returns>The failure; null: none.</returns>
+    private string? ReadsAllReplicas()
+    {
+        var scanner = _scanner!; // Begin has started it.
+        scanner.Node.Queue(() => Watch(scanner.ReadAllAsync()));
+        return RunUntil(() => scanner.Unread is null, RepairLimit) ? null : scanner.Unread;
+    }
+
+    private string? FinalDifference() => Unhealthy() ?? _oracle.Defect() ?? Unequal() ?? Diverged() ?? NotForwarded() ?? NotMirrored();
+
+    private Offset DeletedBefore(TopicPartition partition) => _recorder.DeletedBefore(partition);
 
     /// <summary>Fewer than three voters need not survive a lasting fault. So they must recover from the other faults first, and
     /// grow again.</summary>
@@ -233,6 +291,7 @@ internal sealed partial class ClusterRun : IDisposable
         {
             World.RunFor(Look < end - World.Now ? Look : end - World.Now);
             RestartBrokers();
+            _oracle.Journal.Refresh(_oracle.Metadata.Version);
             _backupTool.Step();
             _backup?.Step();
         }
@@ -252,24 +311,20 @@ internal sealed partial class ClusterRun : IDisposable
         : _administrator is { IsDone: false } ? "the last reassignments are not done"
         : _mirror?.Undone() ?? NotForwarded();
 
-    private string? Violation() => _recorder.Violations.FirstOrDefault() ?? _leaders.Violation ?? ReportedLoss()
-        ?? _mirror?.Violation() ?? Brokers.SelectMany(b => b.MirrorErrors, (b, error) => $"{b.Host} logged: {error}").FirstOrDefault()
-        ?? Brokers.SelectMany(b => b.BackupErrors.Where(e => !_backup!.IsExpected(e)), (b, e) => $"{b.Host} logged: {e}").FirstOrDefault()
-        ?? Brokers.Where(b => b.EndedByItself > 0).Select(b => $"the process of {b.Host} has ended by itself").FirstOrDefault();
+    private string? Violation() => _oracle.Violation ?? _recorder.Violations.FirstOrDefault() ?? _leaders.Violation
+        ?? _mirror?.Violation() ?? Logged(broker => broker.MirrorErrors.Where(_ => !_recorder.HasLost(MirroredTopics.Names)))
+        ?? Logged(broker => broker.BackupErrors.Where(error => _backup?.IsExpected(error) != true))
+        ?? Brokers.Where(b => b.EndedByItself > 0).Select(b => $"{b.Host} has exited by itself: {b.StartFailed?.Message}").FirstOrDefault();
 
-    /// <summary>The faults always leave a copy of each committed record, so the controller must record no data loss.</summary>
-    private string? ReportedLoss() => (
-        from topic in NewestMetadata().Topics.Values
-        from partition in topic.Partitions
-        where !_wipedOnlyReplicas.Contains((topic.Id, partition.Index))
-        from loss in partition.Health.Losses
-        select $"the controller reports data loss in {topic.Name}-{partition.Index}: {loss}").FirstOrDefault();
+    private string? Logged(Func<SimulatedBroker, IEnumerable<string>> errors) =>
+        Brokers.SelectMany(errors, (broker, error) => $"{broker.Host} logged: {error}").FirstOrDefault();
 
-    /// <summary>Restarts stopped brokers after a delay, and updates <see cref="_unclean"/>.</summary>
+    /// <summary>Restarts stopped brokers after a delay.</summary>
     private void RestartBrokers()
     {
         foreach (var broker in Brokers)
         {
+            if (broker is { EndedByItself: > 0, StartFailed: not null }) JudgeFailedStart(broker);
             if (broker.IsRunning || broker == _broken) continue;
             if (!_startAt.TryGetValue(broker, out var at)) _startAt[broker] = at = World.Now + TimeSpan.FromSeconds(1);
             if (World.Now < at) continue;
@@ -277,14 +332,15 @@ internal sealed partial class ClusterRun : IDisposable
             broker.Disk.EndProcess();
             broker.Start();
         }
-        _newest = NewestMetadata();
-        foreach (var broker in _unclean.Keys.Where(b => !b.HasFailedDisk && !b.HasFullDisk && !b.HasSlowDisk && IsInSync(b)).ToArray())
-        {
-            if (_replaced == broker && !broker.Voter.Counts) continue;
-            _unclean.Remove(broker);
-            if (_replaced == broker) _replaced = null;
-            if (_reverted == broker) _reverted = null;
-        }
+    }
+
+    /// <summary>A broker may refuse to start if it can't know the metadata, or whose data directory it has. The operator replaces such a
+    /// directory.</summary>
+    private void JudgeFailedStart(SimulatedBroker broker)
+    {
+        var anonymous = _oracle.AnonymousDirectoryOf(broker);
+        if (anonymous is not null) _storage.ReplaceDisk(broker, anonymous);
+        if (anonymous is not null || _oracle.Journal.MayStop) broker.EndedByItself = 0;
     }
 
     private bool IsHealthy() => Unhealthy() is null;
@@ -311,7 +367,9 @@ internal sealed partial class ClusterRun : IDisposable
     private string? Unhealthy(string topic, PartitionImage partition)
     {
         if (partition.Leader.IsNone) return $"{topic}-{partition.Index} has no leader";
-        if (partition.Health.Faults is [var fault, ..]) return $"{topic}-{partition.Index} has a faulty replica, {fault}";
+        if (partition.Health.Faults is [var fault, ..])
+            return _operator?.Objection ?? $"{topic}-{partition.Index} has a faulty replica, {fault}";
+        if (partition.Health.Losses is [var loss, ..]) return $"{topic}-{partition.Index} still reports {loss}";
         if (partition.IsMoving) return $"{topic}-{partition.Index} is being moved to [{string.Join(',', partition.Replicas)}]";
         if (Brokers.FirstOrDefault(b => partition.Replicas.Contains(b.Id) && !b.Serves(topic, partition.Index)) is { } broker)
             return $"{broker.Host} does not serve its replica of {topic}-{partition.Index}";
@@ -325,17 +383,7 @@ internal sealed partial class ClusterRun : IDisposable
     /// <summary>A broker that still has the files of a replica that was moved away; null: none.</summary>
     private string? Undeleted() => (
         from broker in Brokers
-        let mine = broker.Metadata.Topics.Values.SelectMany(t => t.Partitions.Where(p => p.Replicas.Contains(broker.Id))
-            .Select(p => new TopicPartition(t.Name, p.Index))).ToHashSet()
-        from folder in broker.Folders.SelectMany(broker.Disk.List)
-        where folder.IsDirectory && PartitionFolderName.TryParse(folder.Name, out var partition) && !mine.Contains(partition)
-        select $"{broker.Host} still has {folder.Name}").FirstOrDefault();
-
-    /// <summary>Is the broker in sync by its own metadata, and do no others have newer metadata?</summary>
-    private bool IsInSync(SimulatedBroker broker)
-    {
-        var image = broker.Metadata;
-        return image.Topics.Count > 0 && image.IsActive(broker.Id) && Brokers.All(b => b.Metadata.Version <= image.Version)
-            && image.Topics.Values.All(t => t.Partitions.All(p => !p.Replicas.Contains(broker.Id) || p.Isr.Contains(broker.Id)));
-    }
+        from folders in broker.PartitionFolders()
+        where broker.Metadata.Partition(folders.Key)?.Replicas.Contains(broker.Id) != true
+        select $"{broker.Host} still has {folders.First()}").FirstOrDefault();
 }

@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Tests.Simulation.Simulator;
 
 /// <summary>The optional parts of a run. The seed switches each part on or off by itself, so that all combinations occur.</summary>
-/// <param name="Flushes">Brokers flush before they acknowledge, as by default, so all may lose power together.</param>
+/// <param name="Flushes">Brokers flush before they acknowledge, as by default.</param>
 /// <param name="Members">The number of consumers that join and leave a group.</param>
 /// <param name="Administrator">An administrator changes topics and configs, and reassigns partitions.</param>
 /// <param name="Disks">The number of disks of each broker. With two, disks also fail, fill up and are replaced.</param>
@@ -48,8 +48,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>The controller moves replicas by itself, also away from a broker that is down for a few seconds.</summary>
     public bool Balancing { get; init; }
 
-    /// <summary>An administrator removes and adds voters. Only in runs with one disk, because two voters don't survive the loss
-    /// of one.</summary>
+    /// <summary>An administrator removes and adds voters.</summary>
     public bool VoterChanges { get; init; }
 
     /// <summary>Each topic gets its own codec, flushes, timestamps and segment size, or the broker's.</summary>
@@ -62,8 +61,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// AMQP, whose records would be due days after the end of the run.</summary>
     public bool WrongClock { get; init; }
 
-    /// <summary>File systems follow the rules of Windows, and a backup tool keeps files open. Not in runs with lying disks, whose checks
-    /// rely on a boot ID and on equal directory names on all brokers.</summary>
+    /// <summary>File systems follow the rules of Windows, and a backup tool keeps files open.</summary>
     public bool Windows { get; init; }
 
     /// <summary>The cluster mirrors the topics of a second cluster, and the mirror is promoted.</summary>
@@ -97,14 +95,14 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Sinks = Has(nameof(Sinks), percent: 35),
             Conditions = Has(nameof(Conditions), percent: 40),
             Balancing = Has(nameof(Balancing), percent: 35),
-            VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
+            VoterChanges = Has(nameof(VoterChanges), percent: 25),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
             Mirror = Has(nameof(Mirror), percent: 36),
             ForcedPromotion = Has(nameof(ForcedPromotion), percent: 30),
             Backups = Has(nameof(Backups), percent: 25),
-            LyingDisks = Has(nameof(LyingDisks), percent: 40),
-            Windows = Has(nameof(Windows), percent: 30) && !Has(nameof(LyingDisks), percent: 40),
-            WrongClock = Has(nameof(LyingDisks), percent: 40) && Has(nameof(WrongClock), percent: 60)
+            LyingDisks = Has(nameof(LyingDisks), percent: 75),
+            Windows = Has(nameof(Windows), percent: 20),
+            WrongClock = Has(nameof(LyingDisks), percent: 75) && Has(nameof(WrongClock), percent: 40)
                 && !Has(nameof(Delays), percent: 30) && !Has(nameof(Amqp), percent: 40),
         };
 

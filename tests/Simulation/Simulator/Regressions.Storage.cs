@@ -29,21 +29,22 @@ internal static partial class Regressions
     }
 
     /// <summary>The first remaining segment became the log start, and the followers adopted it.</summary>
-    public static void A_missing_first_segment_is_copied_from_another_replica() =>
-        Survives(Features.None, Damage(50, ["b1"], new(DamageKind.LostFirstSegment, Downtime.CleanStop, First.Topic)));
+    public static void A_missing_first_segment_is_copied_from_another_replica() => Survives(
+        Features.None,
+        Damage(50, ["b1"], new(DamageKind.LostFile, Downtime.CleanStop, First.Topic) { Files = DamagedFiles.FirstSegment }));
 
     /// <summary>The follower appends to a page that it can't read, so only the leader has an intact copy of the new records. Without
     /// flushes, this plan loses acknowledged records.</summary>
     public static void A_follower_with_an_unreadable_last_page_and_a_power_cut_cost_no_flushed_record() => Survives(
         Flushing,
-        Damage(0.5, ["b3"], new(DamageKind.UnreadableSegment, Downtime.None, First.Topic)),
+        Damage(0.5, ["b3"], new(DamageKind.UnreadableRange, Downtime.None, First.Topic)),
         new(0.6, FaultKind.Crash, ["b1"], [], Seconds: 30),
-        Damage(4.6, ["b2"], new(DamageKind.LostCheckpoint, Downtime.PowerCutOfAll)));
+        Damage(4.6, ["b2"], new(DamageKind.LostFile, Downtime.PowerCutOfAll, First.Topic) { Files = DamagedFiles.DirectoryFiles }));
 
     public static void Replicas_that_are_all_corrupt_in_different_places_repair_each_other()
     {
         foreach (var downtime in (Downtime[])[Downtime.None, Downtime.PowerCutOfAll])
-            Survives(Flushing, Damage(40, ClusterRun.Hosts, new(DamageKind.RottenSegment, downtime, First.Topic)));
+            Survives(Flushing, Damage(40, ClusterRun.Hosts, new(DamageKind.FlippedBit, downtime, First.Topic)));
     }
 
     public static void Replicas_of_a_compacted_topic_that_are_all_corrupt_in_different_places_repair_each_other()
@@ -51,7 +52,7 @@ internal static partial class Regressions
         foreach (var downtime in (Downtime[])[Downtime.None, Downtime.PowerCutOfAll])
             Survives(
                 Flushing with { Compaction = true },
-                Damage(40, ClusterRun.Hosts, new(DamageKind.RottenSegment, downtime, KeyValueTable.Topic)));
+                Damage(40, ClusterRun.Hosts, new(DamageKind.FlippedBit, downtime, KeyValueTable.Topic)));
     }
 
     public static void A_directory_that_is_rolled_back_while_all_brokers_are_down_costs_no_record()
@@ -136,12 +137,14 @@ internal static partial class Regressions
     private static Fault Damage(double atSeconds, IReadOnlyList<string> hosts, DiskDamage damage) =>
         new(atSeconds, FaultKind.Damage, hosts, [], Seconds: 2) { Damage = damage };
 
-    /// <summary>Runs all checks of the simulation, and verifies that no planned damage was skipped.</summary>
+    /// <summary>Runs all checks of the simulation, and verifies that all planned damage happened and no record was lost.</summary>
     private static void Survives(Features features, params Fault[] plan)
     {
         using var run = new ClusterRun(1, plan: plan, features: features);
         if (run.TryExecute() is { } failure) Assert.Fail(failure);
         Assert.Equal(plan.Where(fault => fault.Kind == FaultKind.Damage).Sum(fault => fault.Hosts.Count), run.Damages.Count);
+        Assert.Null(run.EndedEarly);
+        Assert.Empty(run.Losses);
     }
 
     private static SimulatedBroker LeaderOf(ClusterRun run) =>

@@ -77,21 +77,6 @@ internal static partial class Regressions
         }
     }
 
-    /// <summary>Seed 586 lost records because of the simulation's own rules: one broker lost power, and another one could not
-    /// stop cleanly, as its disk was full, but counted as cleanly stopped.</summary>
-    public static void While_a_broker_may_not_close_its_logs_for_lack_of_room_no_other_one_loses_power()
-    {
-        Fault[] plan =
-        [
-            new(1, FaultKind.Split, ["b3"], ["b1", "b2"]),
-            new(14, FaultKind.DiskFull, ["b1"], [], 12),
-            new(14.5, FaultKind.Stop, ["b1"], []),
-            new(20, FaultKind.PowerLoss, ["b2"], [], 8),
-        ];
-        using var run = new ClusterRun(1, plan: plan, features: Features.None);
-        Assert.Null(run.TryExecute());
-    }
-
     /// <summary>In seed 2930 the cluster never recovered: a node joined the Akka cluster, but lost its connections before it
     /// received the welcome, so the others downed it. It tried to join again and again, which Akka refuses to that
     /// incarnation.</summary>
@@ -193,10 +178,10 @@ internal static partial class Regressions
     public static void A_search_prefers_lying_disks_and_still_runs_the_other_kinds_of_seed()
     {
         Features[] aimed = [.. Enumerable.Range(0, 2000).Where(Features.IsAimedAt).Select(Features.Of)];
-        Assert.InRange(PercentOf(features => features.LyingDisks), 65, 80);
-        Assert.InRange(PercentOf(features => features.Windows), 5, 15);
-        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 2 }), 10, 20);
-        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 1 }), 10, 20);
+        Assert.InRange(PercentOf(features => features.LyingDisks), 85, 95);
+        Assert.InRange(PercentOf(features => features.Windows), 15, 25);
+        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 2 }), 2, 8);
+        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 1 }), 2, 8);
 
         int PercentOf(Func<Features, bool> has) => 100 * aimed.Count(has) / aimed.Length;
     }

@@ -12,7 +12,8 @@ namespace ActorBroker.Tests.Simulation.Simulator.Backups;
 
 /// <summary>The part of a run with <see cref="Features.Backups"/> that precedes the restore. It operates the backup, injects the faults of
 /// its directory, and saves and checks each recovery point as it appears.</summary>
-internal sealed partial class BackupWorkload(SimulatedWorld world, Recorder recorder, AmqpHistory amqp, Func<MetadataImage> newestMetadata)
+internal sealed partial class BackupWorkload(
+    SimulatedWorld world, BackupDisk disk, Recorder recorder, AmqpHistory amqp, Func<MetadataImage> newestMetadata)
 {
     private const string Name = "continuous";
     private const long IntervalMs = 3000;
@@ -23,7 +24,7 @@ internal sealed partial class BackupWorkload(SimulatedWorld world, Recorder reco
     /// <summary>The oldest point in the directory at the last <see cref="Step"/>.</summary>
     private PointName _oldest;
 
-    public BackupDisk Disk { get; } = new(world);
+    public BackupDisk Disk => disk;
 
     /// <summary>A copy of <see cref="Disk"/> from the middle of the faults, or null until that has a point.</summary>
     public BackupDisk? Snapshot { get; private set; }
@@ -91,8 +92,8 @@ internal sealed partial class BackupWorkload(SimulatedWorld world, Recorder reco
     }
 
     /// <summary>Faults can delay an upload beyond the table's short <c>delete.retention.ms</c>. The points must still be correct.</summary>
-    public bool IsExpected(string error) =>
-        error.Contains("took longer than its delete.retention.ms", StringComparison.Ordinal) || ReportsDeletedRecords(error);
+    public bool IsExpected(string error) => recorder.HasLostAny
+        || error.Contains("took longer than its delete.retention.ms", StringComparison.Ordinal) || ReportsDeletedRecords(error);
 
     /// <summary>True if the entry reports records that the run's clients have deleted before a round could read them.</summary>
     private bool ReportsDeletedRecords(string error) => DeletedRecords().Match(error) is { Success: true } match
@@ -109,7 +110,8 @@ internal sealed partial class BackupWorkload(SimulatedWorld world, Recorder reco
         // Only a topic that was deleted during the upload may be incomplete.
         foreach (var topic in point.IncompleteTopics.Where(topic => newestMetadata().Topic(topic.Id) is not null))
             recorder.Violations.Add($"{point.Name} lacks a partition of {topic.Name}");
-        if (new PointCheck(point).Inconsistency(amqp) is { } problem) recorder.Violations.Add($"in {point.Name}, {problem}");
+        if (!recorder.HasLostAny && new PointCheck(point).Inconsistency(amqp) is { } problem)
+            recorder.Violations.Add($"in {point.Name}, {problem}");
     }
 
     private void TakeSnapshot()

@@ -8,7 +8,6 @@ using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
 using ActorBroker.Tests.Simulation.Simulator.Mirrors;
 using ActorBroker.Tests.Simulation.Simulator.World;
-using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Backups;
 
@@ -112,8 +111,7 @@ internal sealed class RestoreRun(SimulatedWorld world, BackupDisk disk, SavedPoi
         return mirror.State is MirrorState.Promoted && mirror.Topics.All(topic => topic.Phase is MirrorPhase.Promoted);
     }
 
-    private CommittedLog LogOf(TopicPartition partition) =>
-        new(_broker.Disk, DataDirectory.FolderOf(_broker.Disk, SimulatedBroker.DataFolder, partition));
+    private CommittedLog LogOf(TopicPartition partition) => new(_broker, partition);
 
     private List<string> ValuesOf(string topic) =>
         [.. point.PartitionsOf(topic).SelectMany(partition => LogOf(partition).Values).OfType<string>()];

@@ -1,4 +1,4 @@
-using ActorBroker.Journal.Files;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
 
@@ -29,11 +29,5 @@ internal sealed class BackupTool(IReadOnlyList<SimulatedBroker> brokers, Random 
         }
     }
 
-    public static IEnumerable<string> FilesOf(SimulatedBroker broker) => broker.Folders.SelectMany(folder => FilesIn(broker.Disk, folder));
-
-    private static IEnumerable<string> FilesIn(ILogFileSystem disk, string directory) =>
-        from entry in disk.List(directory).OrderBy(entry => entry.Name, StringComparer.Ordinal)
-        let path = Path.Combine(directory, entry.Name)
-        from file in entry.IsDirectory ? FilesIn(disk, path) : [path]
-        select file;
+    public static IEnumerable<string> FilesOf(SimulatedBroker broker) => broker.Folders.SelectMany(broker.Disk.FilesUnder);
 }

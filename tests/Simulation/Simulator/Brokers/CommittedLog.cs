@@ -1,9 +1,7 @@
 using System.Text;
-using ActorBroker.Journal.Files;
-using ActorBroker.Journal.Inspection;
-using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
 
@@ -16,15 +14,10 @@ internal sealed class CommittedLog
 
     public sealed record Entry(Offset Offset, Epoch Epoch, string Key, string? Value);
 
-    public CommittedLog(ILogFileSystem files, string folder)
+    /// <exception cref="InvalidDataException">A segment is corrupt.</exception>
+    public CommittedLog(SimulatedBroker broker, TopicPartition partition)
     {
-        var segments = files.List(folder).Select(file => file.Name).Where(name => name.EndsWith(SegmentName.Log, StringComparison.Ordinal));
-        foreach (var segment in segments.Order(StringComparer.Ordinal))
-            foreach (var batch in SegmentDump.Batches(files, Path.Combine(folder, segment)))
-            {
-                if (!batch.IsValid) throw new InvalidDataException($"{folder}/{segment} has no valid batch at position {batch.Position}.");
-                Add(batch.Header, batch.Bytes);
-            }
+        foreach (var batch in broker.BatchesOf(partition)) Add(batch.Header, batch.Bytes);
     }
 
     /// <param name="end">Compaction may have removed the batches just before this offset.</param>

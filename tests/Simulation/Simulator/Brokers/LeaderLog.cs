@@ -13,6 +13,9 @@ internal sealed class LeaderLog
     private readonly Dictionary<(TopicPartition Partition, Epoch Epoch), string> _leaders = [];
     private readonly Dictionary<TopicPartition, List<(string Host, TimeSpan Start)>> _starts = [];
 
+    /// <summary>Raised when a replica becomes the leader.</summary>
+    public event Action<SimulatedNode, TopicPartition>? Began;
+
     /// <summary>The epoch with two leaders; null: none.</summary>
     public string? Violation { get; private set; }
 
@@ -37,6 +40,7 @@ internal sealed class LeaderLog
             else if (value is Epoch e) epoch = e;
         }
         if (partition!.Value.Topic == Administrator.Reused) return; // Each topic with this name has its own epochs.
+        Began?.Invoke(node, partition.Value);
         if (!_starts.TryGetValue(partition.Value, out var starts)) _starts.Add(partition.Value, starts = []);
         starts.Add((node.Name, node.World.Now));
         var term = (partition.Value, epoch!.Value);

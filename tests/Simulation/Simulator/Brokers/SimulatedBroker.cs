@@ -7,6 +7,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
+using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Tests.Simulation.Simulator.Backups;
 using ActorBroker.Tests.Simulation.Simulator.Network;
@@ -95,8 +96,11 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>Whether the current process has completed its startup. This stays true while the broker rejoins.</summary>
     public bool HasStarted => _broker is not null;
 
+    /// <summary>The replicas of the current or the last process, also during its start. Null until it has created them.</summary>
+    public LocalReplicas? Replicas { get; private set; }
+
     /// <summary>Processes that have ended although nothing stopped them and their disks worked.</summary>
-    public int EndedByItself { get; private set; }
+    public int EndedByItself { get; set; }
 
     /// <summary>The error of the last start.</summary>
     public Exception? StartFailed { get; private set; }
@@ -128,10 +132,15 @@ internal sealed class SimulatedBroker : IDisposable
     public bool Serves(string topic, int partition) =>
         IsRunning && Broker is { } broker && broker.Replicas.TryFind(topic, partition, out _);
 
+    /// <returns>Null if the broker has no such replica, or hides it.</returns>
+    public LocalReplica? Replica(TopicPartition partition) =>
+        Replicas is { } replicas && replicas.TryFind(partition.Topic, partition.Partition, out var replica) ? replica : null;
+
     /// <summary>Starts the process.</summary>
     public void Start()
     {
         _broker = null;
+        Replicas = null;
         StartFailed = null;
         HasSystem = false;
         _stop = new();
@@ -211,7 +220,11 @@ internal sealed class SimulatedBroker : IDisposable
             {
                 FetchSources = (options, clock) => new SocketFetchSources(options, clock, async (host, port, cancellation) =>
                     new SimulatedSocket(node, await node.ConnectAsync(host, port, cancellation).ConfigureAwait(false))),
-                Listeners = parts => new SimulatedListeners(node, parts.Broker, parts.Handlers, parts.Queues, _features.Amqp),
+                Listeners = parts =>
+                {
+                    Replicas = parts.Broker.Replicas;
+                    return new SimulatedListeners(node, parts.Broker, parts.Handlers, parts.Queues, _features.Amqp);
+                },
                 IsRefused = (host, port) => IsRefusedAsync(node, host, port),
                 MirrorConnector = _ => SimulatedStream.ConnectorOf(node),
                 Pool = new SimulatedPool(node),

@@ -9,8 +9,15 @@ internal sealed class VoterLog
     /// <summary>The voter has read its disk, and the journal has the disk's id.</summary>
     public bool Counts => _isOpen && !_isNew;
 
+    /// <summary>The current process has logged that no controller can be elected, and how to recover.</summary>
+    public bool HasReportedNoQuorum { get; private set; }
+
     /// <summary>A new process: its disk was not read yet.</summary>
-    public void Starts() => _isOpen = false;
+    public void Starts()
+    {
+        _isOpen = false;
+        HasReportedNoQuorum = false;
+    }
 
     /// <summary>The journal was replaced by an earlier copy, which has its own disk id.</summary>
     public void RollsBack() => _isNew = false;
@@ -29,6 +36,9 @@ internal sealed class VoterLog
             case nameof(Controller.Log.VoterIsNew):
                 _isOpen = true;
                 _isNew = true;
+                break;
+            case nameof(Controller.Log.NotElected):
+                HasReportedNoQuorum = true;
                 break;
             case nameof(Controller.Log.VoterCounts):
                 _isNew = false;

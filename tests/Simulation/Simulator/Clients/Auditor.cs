@@ -3,6 +3,8 @@ using System.Text;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Simulation.Simulator.Oracle;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 
@@ -31,7 +33,8 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
             var missing = expected.Except(found).Take(3);
             var surplus = found.GroupBy(each => each).Where(each => each.Count() > 1 || !expected.Contains(each.Key))
                 .Select(each => each.Key).Take(3);
-            recorder.Violations.Add(
+            recorder.ViolatedUnlessLost(
+                Bank,
                 $"{teller.Name} committed {teller.Committed} transfers; missing: {string.Join(", ", missing)}; "
                 + $"surplus: {string.Join(", ", surplus)}");
         }
@@ -58,10 +61,10 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
                     var (head, records) = answer.Responses[0].Partitions[0];
                     if (head.ErrorCode == ErrorCode.None)
                     {
-                        var intact = recorder.Verifier.IntactPrefixOf(records.Span);
+                        var intact = recorder.Received(account, leader, records.Span, position, head.AbortedTransactions);
                         position = Take(intact, head.AbortedTransactions!, position, transfers);
-                        if (position == head.HighWatermark && position >= acknowledged) return;
-                        if (!intact.IsEmpty) continue;
+                        if (position == head.HighWatermark && position >= recorder.Surviving(account, acknowledged)) return;
+                        if (intact.Count > 0) continue;
                     }
                 }
             }
@@ -82,26 +85,15 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
         Topics = [new(account.Topic, default, [new() { Index = account.Partition, FetchOffset = position, PartitionMaxBytes = 4096 }])],
     };
 
-    /// <summary>Skips aborted records as clients do.</summary>
-    private static Offset Take(
-        ReadOnlySpan<byte> batches, FetchResponse.AbortedTransaction[] aborted, Offset position, List<string> transfers)
+    /// <returns>The next offset to read.</returns>
+    private static Offset Take(List<RawBatch> batches, FetchResponse.AbortedTransaction[] aborted, Offset position, List<string> transfers)
     {
-        var next = 0;
-        var aborting = new HashSet<long>();
-        foreach (var slice in new RecordBatches(batches))
+        foreach (var delivered in FetchJudge.Delivered(batches, aborted))
         {
-            var header = slice.Header;
-            while (next < aborted.Length && aborted[next].FirstOffset <= header.LastOffset) aborting.Add(aborted[next++].ProducerId);
-            if (header.Attributes.IsControl && ControlRecord.Of(slice.Bytes) is { Type: ControlRecordType.Abort })
-                aborting.Remove(header.ProducerId);
-            else if (!header.Attributes.IsControl && !aborting.Contains(header.ProducerId))
-            {
-                using var batch = RecordBatchReader.Open(slice.Bytes, maxDecompressedBytes: 1 << 20);
-                foreach (var record in batch)
-                    if (record.Offset >= position) transfers.Add(Encoding.UTF8.GetString(record.Value));
-            }
-            position = header.NextOffset;
+            using var batch = RecordBatchReader.Open(delivered.Bytes, maxDecompressedBytes: 1 << 20);
+            foreach (var record in batch)
+                if (record.Offset >= position) transfers.Add(Encoding.UTF8.GetString(record.Value));
         }
-        return position;
+        return batches is [.., var last] ? last.Header.NextOffset : position;
     }
 }

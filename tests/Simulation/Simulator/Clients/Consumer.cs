@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 
@@ -94,17 +95,17 @@ internal sealed class Consumer(
         var (head, records) = answer.Responses[0].Partitions[0];
         if (head.ErrorCode == ErrorCode.None)
         {
-            var intact = recorder.Verifier.IntactPrefixOf(records.Span);
-            if (intact.IsEmpty && !records.IsEmpty) return false;
+            var intact = recorder.Received(partition, replica, records.Span, Position);
+            if (intact.Count == 0 && !records.IsEmpty) return false;
             Take(intact, head.HighWatermark);
             Prefer(head.PreferredReadReplica);
             return true;
         }
         if (!_preferred.IsNone) return false; // A follower may be behind or removed, so the leader decides.
-        if (head.ErrorCode == ErrorCode.OffsetOutOfRange && IsDeleted(head))
+        if (head.ErrorCode == ErrorCode.OffsetOutOfRange && (IsDeleted(head) || recorder.Oracle?.LedgerOf(partition).HasLost == true))
         {
-            // Another member has consumed these records: this one has lost the partition, but has not received the rebalance yet.
-            Position = head.LogStartOffset;
+            // Deleted records were consumed by another member: this one has lost the partition, but has not received the rebalance yet.
+            Position = Offset.Max(head.LogStartOffset, Offset.Zero);
             PositionEpoch = epoch;
             return true;
         }
@@ -125,9 +126,9 @@ internal sealed class Consumer(
         else if (!_preferred.IsNone && cluster.Node.Random.Next(40) == 0) _preferred = BrokerId.None;
     }
 
-    private void Take(ReadOnlySpan<byte> batches, Offset highWatermark)
+    private void Take(List<RawBatch> batches, Offset highWatermark)
     {
-        foreach (var slice in new RecordBatches(batches))
+        foreach (var slice in batches)
         {
             using var batch = RecordBatchReader.Open(slice.Bytes, maxDecompressedBytes: 1 << 20);
             foreach (var record in batch)
@@ -138,9 +139,9 @@ internal sealed class Consumer(
                         $"broker {_linked} gave offset {record.Offset} of {partition} out, with its high watermark at {highWatermark}");
                 if (!_preferred.IsNone) recorder.FollowerReads++;
                 recorder.Consumed(group, partition, record.Offset, Encoding.UTF8.GetString(record.Value));
-                Position = record.Offset + 1;
                 PositionEpoch = slice.Header.LeaderEpoch;
             }
+            Position = Offset.Max(Position, slice.Header.NextOffset);
         }
     }
 }

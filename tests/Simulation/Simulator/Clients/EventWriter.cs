@@ -30,6 +30,7 @@ internal sealed class EventWriter(ClusterClient cluster, Recorder recorder, Even
     private static readonly string[] Keys = ["a", "b", "c"];
 
     private int _attempts;
+    private BrokerId _leader;
 
     public bool IsDone { get; private set; }
 
@@ -38,7 +39,7 @@ internal sealed class EventWriter(ClusterClient cluster, Recorder recorder, Even
         while (!recorder.IsEnding) await AtLeaderAsync(link => WriteAsync(link, Keys[cluster.Node.Random.Next(Keys.Length)]));
         // A leader that was deposed may still serve older records for a moment.
         foreach (var key in Keys)
-            for (var (highest, found) = (history.HighestOf(key), -1L); found < highest;)
+            for (var (highest, found) = (history.HighestOf(key), -1L); found < highest && !recorder.HasLost(Topic);)
                 await AtLeaderAsync(async link => (found = await ReadAsync(link, key) ?? -1) >= highest);
         IsDone = true;
     }
@@ -48,9 +49,9 @@ internal sealed class EventWriter(ClusterClient cluster, Recorder recorder, Even
         await cluster.PauseAsync(0.3);
         try
         {
-            if (cluster.TryLeader(Partition, out var leader, out _))
+            if (cluster.TryLeader(Partition, out _leader, out _))
             {
-                using var link = await cluster.ConnectAsync(leader);
+                using var link = await cluster.ConnectAsync(_leader);
                 if (await act(link)) return;
             }
         }
@@ -75,7 +76,7 @@ internal sealed class EventWriter(ClusterClient cluster, Recorder recorder, Even
                 return true;
             case ErrorCode.InvalidRecord:
                 history.Refused.Add(value);
-                if (await ReadAsync(link, key) <= last) recorder.Violations.Add($"{value} was refused, but {key} still ends at {last}");
+                if (await ReadAsync(link, key) <= last) Violated($"{value} was refused, but {key} still ends at {last}");
                 return true;
             default: return false;
         }
@@ -100,7 +101,7 @@ internal sealed class EventWriter(ClusterClient cluster, Recorder recorder, Even
         var request = new ReadKeyRequest(Topic, 0, Encoding.UTF8.GetBytes(key)) { FromSequence = 1 };
         var response = await link.AskAsync(request, version: 0, ClusterClient.Timeout);
         if (response.ErrorCode != ErrorCode.None) return null;
-        if (recorder.Verifier.IntactPrefixOf(response.Records).Length < response.Records.Length) return null;
+        if (recorder.Received(Partition, _leader, response.Records).Sum(batch => batch.Bytes.Length) < response.Records.Length) return null;
         var next = response.DeletedTo + 1;
         foreach (var batch in new RecordBatches(response.Records))
         {
@@ -108,18 +109,20 @@ internal sealed class EventWriter(ClusterClient cluster, Recorder recorder, Even
             foreach (var record in records)
             {
                 var sequence = KeyHeaders.OfStored(record, batch.Header).Sequence;
-                if (sequence != next++) recorder.Violations.Add($"{key} has event {sequence} in the place of {next - 1}");
+                if (sequence != next++) Violated($"{key} has event {sequence} in the place of {next - 1}");
                 Saw(key, sequence, Encoding.UTF8.GetString(record.Value));
             }
         }
-        if (next != response.LastSequence + 1) recorder.Violations.Add($"{key} ends at {response.LastSequence}, but lacks event {next}");
+        if (next != response.LastSequence + 1) Violated($"{key} ends at {response.LastSequence}, but lacks event {next}");
         return response.LastSequence;
     }
 
+    private void Violated(string violation) => recorder.ViolatedUnlessLost(Topic, violation);
+
     private void Saw(string key, long sequence, string value)
     {
-        if (history.Refused.Contains(value)) recorder.Violations.Add($"{value} was refused, but is event {sequence} of {key}");
+        if (history.Refused.Contains(value)) Violated($"{value} was refused, but is event {sequence} of {key}");
         if (!history.Values.TryAdd((key, sequence), value) && history.Values[(key, sequence)] != value)
-            recorder.Violations.Add($"event {sequence} of {key} was {history.Values[(key, sequence)]}, and is {value} now");
+            Violated($"event {sequence} of {key} was {history.Values[(key, sequence)]}, and is {value} now");
     }
 }

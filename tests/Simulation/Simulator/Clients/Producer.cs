@@ -209,6 +209,13 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
                 if (known) Table?.Acknowledged(part.BaseOffset, batch.Records);
                 _unacknowledged.Remove(batch);
                 return true;
+            case ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId when isOldest && recorder.HasLost(partition.Topic):
+                // The leader has lost earlier batches of this producer, so the next one takes over.
+                DropLink();
+                _unacknowledged.Clear();
+                _batchesLeft = 0;
+                return true;
+            case ErrorCode.UnknownProducerId when recorder.HasLost(partition.Topic):
             case ErrorCode.OutOfOrderSequenceNumber when !isOldest:
             case ErrorCode.InvalidTopicException when FollowsPromotion:
             case ErrorCode.NotLeaderOrFollower or ErrorCode.NotEnoughReplicas or ErrorCode.NotEnoughReplicasAfterAppend

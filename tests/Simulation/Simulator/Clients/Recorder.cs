@@ -1,12 +1,17 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Simulation.Simulator.Oracle;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 
 /// <summary>Records the requests and responses of clients.</summary>
-internal sealed class Recorder(SimulatedWorld world)
+/// <param name="oracle">Null for a cluster whose disks have no faults.</param>
+internal sealed class Recorder(SimulatedWorld world, StorageOracle? oracle = null)
 {
     /// <summary>Longer than the session of a member that has ended without a request to leave.</summary>
     private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(10);
@@ -32,7 +37,10 @@ internal sealed class Recorder(SimulatedWorld world)
     /// <summary>Responses that no client should ever get.</summary>
     public List<string> Violations { get; } = [];
 
-    public BatchVerifier Verifier { get; } = new();
+    public StorageOracle? Oracle => oracle;
+
+    /// <summary>True if any partition has lost records.</summary>
+    public bool HasLostAny => oracle?.Losses.Any() == true;
 
     public int ProducedCount => _produced.Count;
 
@@ -53,6 +61,35 @@ internal sealed class Recorder(SimulatedWorld world)
 
     /// <summary>A hash of all recorded events.</summary>
     public ulong Hash => _hash;
+
+    /// <summary>Returns whether one of these topics has lost records, or an internal topic, on which any workload may depend.</summary>
+    /// <remarks>The oracle has judged such a loss, and goes on judging each batch. But a workload's own invariants, such as the balance
+    /// of a bank, can't hold any more.</remarks>
+    public bool HasLost(params string[] topics) =>
+        oracle?.Losses.Any(ledger => topics.Contains(ledger.Partition.Topic) || TopicImage.IsInternalName(ledger.Partition.Topic)) == true;
+
+    /// <summary>Records a violation of an invariant that holds as long as a topic has lost nothing.</summary>
+    public void ViolatedUnlessLost(string topic, string violation)
+    {
+        if (!HasLost(topic)) Violations.Add(violation);
+    }
+
+    /// <summary>Has the oracle judge the records of a response.</summary>
+    /// <param name="from">The fetch offset, or null if the response may omit any batch.</param>
+    /// <param name="aborted">Null unless the request is read_committed.</param>
+    /// <returns>The leading batches that match their CRC, or none after a violation.</returns>
+    public List<RawBatch> Received(
+        TopicPartition partition, BrokerId broker, ReadOnlySpan<byte> records, Offset? from = null,
+        FetchResponse.AbortedTransaction[]? aborted = null)
+    {
+        var batches = FetchJudge.IntactBatchesOf(records);
+        if (oracle is null) return batches;
+        var judge = new FetchJudge(oracle.LedgerOf(partition));
+        if ((judge.Judge(records, from) ?? (aborted is null ? null : judge.JudgeTransactions(batches, aborted))) is not { } wrong)
+            return batches;
+        Violations.Add($"a client that read {partition}{(from is null ? "" : $" at offset {from}")} from broker {broker} got {wrong}");
+        return [];
+    }
 
     /// <returns>The index for <see cref="Acknowledged"/>.</returns>
     public int Sending(string key, string value, bool isIdempotent = true)
@@ -123,8 +160,12 @@ internal sealed class Recorder(SimulatedWorld world)
             && world.Now - owned.Max(each => each.Start) > StableAfter;
     }
 
-    /// <summary>The offset after the last acknowledged record.</summary>
-    public Offset AcknowledgedEnd(TopicPartition partition) => _acknowledgedEnds.GetValueOrDefault(partition);
+    /// <summary>The offset after the last acknowledged record that the log can still have.</summary>
+    public Offset AcknowledgedEnd(TopicPartition partition) => Surviving(partition, _acknowledgedEnds.GetValueOrDefault(partition));
+
+    /// <summary>Limits an offset to the end of a partition that has lost records.</summary>
+    public Offset Surviving(TopicPartition partition, Offset end) =>
+        oracle?.LedgerOf(partition) is { HasLost: true } ledger ? Protocol.Offset.Min(end, ledger.End) : end;
 
     public IEnumerable<string> AcknowledgedValues(string topic) =>
         _produced.Where(attempt => attempt.Acknowledged?.Partition.Topic == topic).Select(attempt => attempt.Value);
@@ -143,7 +184,7 @@ internal sealed class Recorder(SimulatedWorld world)
 
     /// <summary>Has the group committed offsets after all acknowledged records?</summary>
     public bool IsAtEnd(string group, string topic) =>
-        _acknowledgedEnds.All(end => end.Key.Topic != topic || Committed(group, end.Key) >= end.Value);
+        _acknowledgedEnds.Keys.All(partition => partition.Topic != topic || Committed(group, partition) >= AcknowledgedEnd(partition));
 
     public History History(IEnumerable<ReplicaLog> logs, IEnumerable<InSyncReplicas> inSync) =>
         new([.. _produced], [.. _consumed], [.. _commits], [.. logs], [.. inSync])

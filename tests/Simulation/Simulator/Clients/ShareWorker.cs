@@ -24,7 +24,7 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
     private readonly List<(int Delivery, Offset Offset, AcknowledgeType Type)> _answers = [];
     private string _member = "";
     private TopicId _topic;
-    private string _leader = "";
+    private BrokerId _leader;
     private int _epoch;
 
     /// <summary>The group has finished all acknowledged records of the partition.</summary>
@@ -79,7 +79,7 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
     {
         using var link = await cluster.ConnectAsync(leader);
         _epoch = 0;
-        _leader = SimulatedBroker.HostOf(leader.Value);
+        _leader = leader;
         var rounds = Random.Next(30);
         _answers.Clear();
         cluster.Say($"{_member} of {group} reads {partition} from broker {leader}");
@@ -134,8 +134,8 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
 
     private void Take(ShareFetchResponse.Partition found, long started)
     {
-        if (leaders.ReplacedAt(partition, _leader) is { } end) started = Math.Min(started, end.Ticks);
-        foreach (var slice in new RecordBatches(recorder.Verifier.IntactPrefixOf(found.Records.Span)))
+        if (leaders.ReplacedAt(partition, SimulatedBroker.HostOf(_leader.Value)) is { } end) started = Math.Min(started, end.Ticks);
+        foreach (var slice in recorder.Received(partition, _leader, found.Records.Span))
         {
             using var batch = RecordBatchReader.Open(slice.Bytes, maxDecompressedBytes: 1 << 20);
             foreach (var record in batch)

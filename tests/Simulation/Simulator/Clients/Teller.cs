@@ -80,7 +80,8 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
         var committed = Math.Max(offset.CommittedOffset.Value, 0);
         cluster.Say($"{name}: {committed} transfers are committed");
         if (committed < Committed)
-            recorder.Violations.Add(FormattableString.Invariant($"{name} had committed {Committed} transfers, and now only {committed}"));
+            recorder.ViolatedUnlessLost(
+                Bank, FormattableString.Invariant($"{name} had committed {Committed} transfers, and now only {committed}"));
         Committed = committed;
         return true;
     }

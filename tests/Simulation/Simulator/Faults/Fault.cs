@@ -35,8 +35,7 @@ internal enum FaultKind
     /// <summary>kill -9.</summary>
     Crash,
 
-    /// <summary>The machine loses power: unflushed writes are lost or torn. One broker at a time, until it is in sync again; all
-    /// together if brokers flush before they acknowledge.</summary>
+    /// <summary>The machine loses power: unflushed writes are lost or torn.</summary>
     PowerLoss,
 
     /// <summary>A power loss after the next <see cref="Fault.Seconds"/> times 100 changes of the disk.</summary>
@@ -54,14 +53,13 @@ internal enum FaultKind
     /// <summary>Writes or flushes of one disk fail. The broker restarts when the disk is repaired.</summary>
     DiskFails,
 
-    /// <summary>The process is killed and restarts with one or all disks empty. Only while all other brokers are in
-    /// sync.</summary>
+    /// <summary>The process is killed and restarts with one or all disks empty.</summary>
     DiskReplaced,
 
     /// <summary>An administrator sets the time of day.</summary>
     ClockJump,
 
-    /// <summary>The files of the same partition are damaged on each host, unless that would destroy the last copy of a record.</summary>
+    /// <summary>The files of the same partition are damaged on each host.</summary>
     Damage,
 
     /// <summary>A running broker's files are copied for a later rollback.</summary>

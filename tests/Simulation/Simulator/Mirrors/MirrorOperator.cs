@@ -73,6 +73,6 @@ internal sealed class MirrorOperator(ClusterClient cluster, Recorder recorder, S
         var response = await link.AskAsync(request, 0, Requests.MaxWait);
         cluster.Say($"operator: verified {partition}: {response}");
         if (response.Difference is not null || response.ErrorCode is ErrorCode.UnknownServerError)
-            recorder.Violations.Add($"the verification of {partition} failed: {response}");
+            recorder.ViolatedUnlessLost(partition.Topic, $"the verification of {partition} failed: {response}");
     }
 }

@@ -75,7 +75,7 @@ internal sealed class MirrorRun : IDisposable
             where partition.Value.Fault is not null
             select $"the mirror reports {partition.Value.Fault} in {image.Topic(topic.Topic)!.Name}-{partition.Key}";
         return _broker.Violation ?? _source?.Recorder.Violations.FirstOrDefault() ?? _target?.Recorder.Violations.FirstOrDefault()
-            ?? faults.FirstOrDefault();
+            ?? (_recorder.HasLost(MirroredTopics.Names) ? null : faults.FirstOrDefault());
     }
 
     /// <summary>Describes how a promoted replica or a group differs from the source. Returns null if none does.</summary>

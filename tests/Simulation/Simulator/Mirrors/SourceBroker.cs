@@ -2,7 +2,6 @@ using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
 using ActorBroker.Tests.Simulation.Simulator.World;
-using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Mirrors;
 
@@ -34,8 +33,7 @@ internal sealed class SourceBroker(SimulatedWorld world, Features features) : ID
 
     public void Dispose() => _broker.Dispose();
 
-    public CommittedLog LogOf(TopicPartition partition) =>
-        new(_broker.Disk, DataDirectory.FolderOf(_broker.Disk, SimulatedBroker.DataFolder, partition));
+    public CommittedLog LogOf(TopicPartition partition) => new(_broker, partition);
 
     /// <summary>Injects one fault at a time, for as long as the target suffers its own. Afterward, the broker is running.</summary>
     /// <param name="time">The clock of a process that has no faults.</param>

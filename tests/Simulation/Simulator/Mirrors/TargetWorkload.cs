@@ -25,7 +25,7 @@ internal sealed class TargetWorkload(
 
     private bool _isPromoted;
 
-    public Recorder Recorder { get; } = new(cluster.Node.World) { HasBegun = true };
+    public Recorder Recorder { get; } = new(cluster.Node.World, run.Oracle) { HasBegun = true };
 
     /// <summary>The keys that are written after the promotion, which differ from the source's.</summary>
     public KeyValueTable Rows { get; } = new();

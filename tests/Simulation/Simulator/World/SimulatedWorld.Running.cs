@@ -12,6 +12,9 @@ internal sealed partial class SimulatedWorld
     /// <summary>Events that were due before this time run before any ready work.</summary>
     private long _eventsFirstBefore;
 
+    /// <summary>Raised between steps, so that a check sees every state that another process can see.</summary>
+    public event Action? BeforeStep;
+
     /// <summary>Runs the world for <paramref name="time"/>.</summary>
     public void RunFor(TimeSpan time)
     {
@@ -50,6 +53,7 @@ internal sealed partial class SimulatedWorld
     /// <returns>False: there is no event before <paramref name="until"/>.</returns>
     private bool Step(long until)
     {
+        BeforeStep?.Invoke();
         var next = NextEvent();
         var due = next is not null && next.Due <= _now;
         if (!due && _ready.Count == 0)

@@ -1,0 +1,108 @@
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Simulation.Simulator.Brokers;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Oracle;
+
+/// <summary>Works out whether the voters can still know the metadata. It identifies a journal entry by the header of its batch.</summary>
+/// <param name="majority">The number of undamaged voters that is always enough.</param>
+/// <param name="smallestMajority">The number of voters that may be enough to commit an entry.</param>
+internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int majority, int smallestMajority)
+{
+    private readonly Dictionary<RecordBatchHeader, HashSet<SimulatedBroker>> _writers = [];
+    private readonly Dictionary<SimulatedBroker, Impairment> _impaired = [];
+
+    /// <summary>The entries that may have been committed, that a voter has lost without a trace, and that no majority holds.</summary>
+    private readonly HashSet<RecordBatchHeader> _forgotten = [];
+
+    private bool _wereAllWiped;
+
+    /// <summary>True if the voters may be unable to elect a controller: a majority is damaged, and repairing entries is not
+    /// enough.</summary>
+    public bool MayStop => brokers.Count - _impaired.Count < majority
+        && _impaired.Values.Any(voter => voter.HasLostState || voter.HasLostLastCopy);
+
+    /// <summary>True if a majority may continue from older metadata, without being able to notice.</summary>
+    public bool MayForget => _forgotten.Count > 0 || _wereAllWiped;
+
+    public void Write(SimulatedBroker voter, FileWrite write)
+    {
+        foreach (var batch in FetchJudge.IntactBatchesOf(write.Bytes))
+        {
+            _writers.TryAdd(batch.Header, []);
+            _writers[batch.Header].Add(voter);
+        }
+    }
+
+    /// <param name="apply">Applies the edit.</param>
+    public void JudgeDamage(SimulatedBroker victim, DiskEdit edit, Action apply)
+    {
+        var paths = edit.Paths.Where(DiskFiles.IsInJournal).ToList();
+        var before = EntriesOf(victim);
+        apply();
+        if (paths.Count == 0) return;
+        _impaired.TryAdd(victim, new());
+        var voter = _impaired[victim];
+        var lost = before.Except(EntriesOf(victim)).ToList();
+        voter.LostEntries.UnionWith(lost);
+        voter.HasLostLastCopy |= lost.Except(brokers.SelectMany(EntriesOf)).Any();
+        voter.HasLostState |= !paths.TrueForAll(DiskFiles.IsSegment);
+        voter.IsWiped |= edit.Effect == EditEffect.Wipes;
+        if (edit.Effect == EditEffect.Corrupts && lost.Count == 0)
+            voter.Files.AddRange(paths.Where(victim.Disk.FileExists).Select(path => (path, victim.Disk.ReadableBytes(path))));
+        if (!victim.IsRunning) victim.Voter.Starts();
+        if (edit.Effect == EditEffect.RollsBack) victim.Voter.RollsBack();
+
+        _wereAllWiped |= _impaired.Values.Count(each => each.IsWiped) == brokers.Count;
+        if (voter.HasLostState && edit.Effect != EditEffect.Wipes)
+            _forgotten.UnionWith(voter.LostEntries.Where(entry => _writers[entry].Count >= smallestMajority));
+        ForgetRestoredEntries();
+    }
+
+    /// <summary>Finds the voters that have been repaired.</summary>
+    public void Refresh(long metadataVersion)
+    {
+        foreach (var (broker, voter) in _impaired.ToList())
+        {
+            if (!broker.IsServing || !broker.Voter.Counts || broker.Metadata.Version < metadataVersion) continue;
+            voter.Files.RemoveAll(file =>
+                !broker.Disk.FileExists(file.Path) || !broker.Disk.ReadableBytes(file.Path).AsSpan().StartsWith(file.Bytes));
+            var isBehind = voter.LostEntries.Intersect(brokers.SelectMany(EntriesOf)).Except(EntriesOf(broker)).Any();
+            if (voter.Files.Count == 0 && !isBehind) _impaired.Remove(broker);
+        }
+        ForgetRestoredEntries();
+    }
+
+    private void ForgetRestoredEntries()
+    {
+        if (_forgotten.Count == 0) return;
+        var held = brokers.Select(EntriesOf).ToList();
+        _forgotten.RemoveWhere(entry => held.Count(entries => entries.Contains(entry)) >= majority);
+    }
+
+    private HashSet<RecordBatchHeader> EntriesOf(SimulatedBroker voter) =>
+    [
+        .. from directory in voter.Folders
+           from path in voter.Disk.FilesUnder(Path.Combine(directory, DiskFiles.JournalFolder))
+           where DiskFiles.IsSegment(path)
+           from batch in RawBatch.AllIn(voter.Disk.ReadableBytes(path))
+           where _writers.ContainsKey(batch.Header)
+           select batch.Header,
+    ];
+
+    /// <summary>The damage to one voter's journal since it was last intact.</summary>
+    private sealed class Impairment
+    {
+        /// <summary>The damaged files with their contents. A voter may not notice the damage until it restarts.</summary>
+        public List<(string Path, byte[] Bytes)> Files { get; } = [];
+
+        public HashSet<RecordBatchHeader> LostEntries { get; } = [];
+
+        /// <summary>True if a file other than a segment is damaged, such as the vote or the snapshot.</summary>
+        public bool HasLostState { get; set; }
+
+        public bool HasLostLastCopy { get; set; }
+
+        public bool IsWiped { get; set; }
+    }
+}

@@ -1,0 +1,202 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Oracle;
+
+/// <summary>Which committed records a broker may remove on its own.</summary>
+internal enum Cleanup
+{
+    Nothing,
+
+    /// <summary>Tombstones, markers, aborted records, and records that have a successor with the same key.</summary>
+    Compaction,
+
+    /// <summary>Any record, because that depends on the topic's consumers. Their workload checks it.</summary>
+    Anything,
+}
+
+/// <summary>Every batch that any broker has written to one partition, and which of them form its committed log.</summary>
+/// <param name="deletedBefore">Returns the offset below which a client has asked to delete the records.</param>
+internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> deletedBefore)
+{
+    private readonly List<WrittenBatch> _all = [];
+    private readonly Dictionary<Offset, List<WrittenBatch>> _byOffset = [];
+
+    /// <summary>In the order of their offsets.</summary>
+    private readonly List<WrittenBatch> _committed = [];
+
+    /// <summary>The batches that are not in <see cref="_committed"/>.</summary>
+    private readonly List<WrittenBatch> _others = [];
+
+    /// <summary>The committed batches of transactions that have no marker.</summary>
+    private readonly List<WrittenBatch> _undecided = [];
+
+    private readonly Dictionary<string, WrittenBatch.Record> _latestOfKey = [];
+
+    /// <summary>A record stays here if its successor is revoked, because compaction may have removed it by then.</summary>
+    private readonly HashSet<WrittenBatch.Record> _superseded = [];
+
+    private long _writes;
+
+    public TopicPartition Partition => partition;
+
+    public Cleanup Cleanup { get; set; }
+
+    public IReadOnlyList<WrittenBatch> All => _all;
+
+    public IReadOnlyList<WrittenBatch> Committed => _committed;
+
+    /// <summary>The offset after the last committed batch.</summary>
+    public Offset End => _committed is [.., var last] ? last.Header.NextOffset : Offset.Zero;
+
+    /// <summary>The epoch of the last leader that lacked committed batches, or none. Earlier leaders commit nothing any more.</summary>
+    public Epoch RewoundIn { get; private set; } = Epoch.None;
+
+    /// <summary>True once a batch has been revoked or given up. Clients can then see the consequences.</summary>
+    public bool HasLost { get; private set; }
+
+    /// <summary>True if the lost batches include a marker, whose transaction then has no certain outcome.</summary>
+    public bool HasLostMarker { get; private set; }
+
+    public bool HasOpenTransactions => _undecided.Count > 0;
+
+    /// <summary>True if a segment was damaged while its broker ran. Such a broker need not verify payloads in its page cache.</summary>
+    public bool HasDamagedCache { get; set; }
+
+    /// <summary>The brokers whose files of this partition, or whose data directory, have ever been damaged.</summary>
+    public HashSet<BrokerId> Damaged { get; } = [];
+
+    /// <summary>The brokers that may have lost, along with batches, every trace of having written them.</summary>
+    public HashSet<BrokerId> Forgetful { get; } = [];
+
+    /// <summary>Returns the written batch of which these bytes are a copy, or null.</summary>
+    public WrittenBatch? Find(RawBatch stored) =>
+        At(stored.Header.BaseOffset).OrderBy(batch => batch.State != BatchState.Committed)
+            .FirstOrDefault(batch => batch.IsStoredAs(stored));
+
+    public IEnumerable<WrittenBatch> At(Offset baseOffset) => _byOffset.GetValueOrDefault(baseOffset) ?? [];
+
+    public void Write(BrokerId broker, RawBatch written)
+    {
+        var batch = Find(written);
+        if (batch is null)
+        {
+            // An empty batch among the committed ones stands for a gap.
+            if (written.Header.RecordCount == 0 && written.Header.BaseOffset < End) return;
+            batch = new(written);
+            _all.Add(batch);
+            _others.Add(batch);
+            _byOffset.TryAdd(written.Header.BaseOffset, []);
+            _byOffset[written.Header.BaseOffset].Add(batch);
+        }
+        batch.Writers[broker] = ++_writes;
+        batch.Copies.Accidental.Remove(broker);
+    }
+
+    /// <summary>Commits the batches that a leader has written below its high watermark.</summary>
+    /// <param name="stored">Reads the leader's segments. That is needed only if it has written several batches at one offset.</param>
+    public void Commit(BrokerId leader, Epoch epoch, Offset highWatermark, Func<HashSet<WrittenBatch>> stored)
+    {
+        while (End < highWatermark)
+        {
+            var candidates = _others.FindAll(
+                batch => batch.Header.BaseOffset >= End && batch.Header.NextOffset <= highWatermark && batch.Writers.ContainsKey(leader));
+            if (candidates.Count == 0) return;
+            var first = candidates.Min(batch => batch.Header.BaseOffset.Value);
+            candidates.RemoveAll(batch => batch.Header.BaseOffset.Value > first);
+            var onDisk = candidates.Count > 1 ? stored() : [];
+            Commit(candidates.OrderBy(onDisk.Contains).ThenBy(batch => batch.Writers[leader]).Last(), epoch);
+        }
+    }
+
+    /// <summary>Returns the first offset at which a new leader's log is not the committed one, or <see cref="End"/>.</summary>
+    /// <inheritdoc cref="Commit(BrokerId, Epoch, Offset, Func{HashSet{WrittenBatch}})" path="/param"/>
+    public Offset AgreedEnd(BrokerId leader, Offset logEnd, Func<HashSet<WrittenBatch>> stored)
+    {
+        var end = Offset.Min(End, logEnd);
+        var rivals = _others.FindAll(
+            batch => batch.Header.BaseOffset < end && batch.Header.RecordCount > 0 && batch.Writers.ContainsKey(leader));
+        if (rivals.Count == 0) return end;
+        // A leader that has stored a batch of a later epoch has replaced the rivals before it.
+        var onDisk = stored();
+        var lastShared = _committed.FindLast(onDisk.Contains)?.Header.BaseOffset ?? Offset.None;
+        return rivals.Where(onDisk.Contains).Select(batch => batch.Header.BaseOffset).Where(offset => offset > lastShared)
+            .Aggregate(end, Offset.Min);
+    }
+
+    /// <summary>Revokes the committed batches from an offset on.</summary>
+    public void Rewind(Offset end, Epoch epoch)
+    {
+        var revoked = _committed.FindAll(batch => batch.Header.NextOffset > end);
+        _committed.RemoveRange(_committed.Count - revoked.Count, revoked.Count);
+        _others.AddRange(revoked);
+        foreach (var batch in revoked)
+        {
+            batch.State = BatchState.Revoked;
+            CountAsLost(batch);
+        }
+        _undecided.Clear();
+        _undecided.AddRange(_committed.Where(batch => IsInTransaction(batch) && batch.Marker?.State != BatchState.Committed));
+        foreach (var batch in _undecided) batch.Marker = null;
+        foreach (var record in revoked.SelectMany(batch => batch.Records)) _latestOfKey.Remove(record.Key ?? "");
+        RewoundIn = epoch;
+    }
+
+    /// <summary>Records that an operator has accepted the loss of unrepairable offsets.</summary>
+    public void GiveUp(Offset from, Offset to)
+    {
+        foreach (var batch in _all.Where(batch => batch.Overlaps(from, to)))
+        {
+            batch.IsGivenUp = true;
+            CountAsLost(batch);
+        }
+    }
+
+    /// <summary>Returns the records of a batch that no broker may remove.</summary>
+    public IEnumerable<WrittenBatch.Record> Needed(WrittenBatch batch)
+    {
+        if (batch.IsGivenUp || Cleanup == Cleanup.Anything) return [];
+        var start = deletedBefore();
+        var records = batch.Records.Where(record => record.Offset >= start);
+        if (Cleanup == Cleanup.Nothing) return records;
+        if (batch.Header.Attributes.IsControl || (IsInTransaction(batch) && batch.Marker?.Decides != ControlRecordType.Commit)) return [];
+        return records.Where(record => record.Value is not null && !_superseded.Contains(record));
+    }
+
+    /// <summary>Returns the offsets of the committed records in a range that no broker may remove.</summary>
+    public IEnumerable<Offset> NeededIn(Offset from, Offset to) =>
+        _committed.Where(batch => batch.Overlaps(from, to)).SelectMany(Needed).Select(record => record.Offset)
+            .Where(offset => from <= offset && offset < to);
+
+    public bool IsDeleted(WrittenBatch batch) => batch.Header.NextOffset <= deletedBefore();
+
+    private static bool IsInTransaction(WrittenBatch batch) => batch.Header.Attributes is { IsTransactional: true, IsControl: false };
+
+    private void CountAsLost(WrittenBatch batch)
+    {
+        HasLost = true;
+        HasLostMarker |= batch.Header.Attributes.IsControl;
+    }
+
+    private void Commit(WrittenBatch batch, Epoch epoch)
+    {
+        _others.Remove(batch);
+        _committed.Add(batch);
+        batch.State = BatchState.Committed;
+        batch.CommittedIn = epoch;
+        batch.Marker = null;
+        if (IsInTransaction(batch)) _undecided.Add(batch);
+        if (batch.Decides is not null)
+        {
+            foreach (var decided in _undecided.Where(open => open.Header.ProducerId == batch.Header.ProducerId)) decided.Marker = batch;
+            _undecided.RemoveAll(open => open.Marker is not null);
+            return;
+        }
+        foreach (var record in batch.Records)
+        {
+            if (_latestOfKey.TryGetValue(record.Key ?? "", out var earlier)) _superseded.Add(earlier);
+            _latestOfKey[record.Key ?? ""] = record;
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Simulation.Simulator.Brokers;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Oracle;
+
+/// <summary>Compares the segments of a replica that is in sync with the ledger.</summary>
+internal static class ReplicaJudge
+{
+    /// <summary>Describes bytes that don't belong in the segments, or a record that is missing. Returns null if there is none.</summary>
+    public static string? Defect(PartitionLedger ledger, SimulatedBroker broker)
+    {
+        var start = broker.Replica(ledger.Partition)?.LogStart ?? Offset.Zero;
+        List<RawBatch> log = [];
+        foreach (var path in broker.SegmentsOf(ledger.Partition))
+        {
+            if (broker.Disk.UnreadableRangeOf(path) is not null) return $"{path} is unreadable";
+            var bytes = broker.Disk.ReadAll(path);
+            for (var position = 0; position < bytes.Length; position = log[^1].End)
+            {
+                if (RawBatch.At(bytes, position) is not { } batch) return FormattableString.Invariant($"{path} is corrupt at {position}");
+                if (Objection(ledger, batch, log.LastOrDefault()) is { } objection) return $"{path} has {batch}, {objection}";
+                log.Add(batch);
+            }
+        }
+        var stored = log.SelectMany(WrittenBatch.RecordsOf).Select(record => record.Offset).Where(offset => offset >= start);
+        return ledger.NeededIn(Offset.Zero, ledger.End).Except(stored)
+            .Select(offset => $"{ledger.Partition}, which starts at offset {start}, lacks offset {offset}").FirstOrDefault();
+    }
+
+    private static string? Objection(PartitionLedger ledger, RawBatch batch, RawBatch? previous)
+    {
+        if (batch.Header.BaseOffset < previous?.Header.NextOffset) return $"after {previous}";
+        if (batch.Header.RecordCount == 0) return null;
+        return ledger.Find(batch) switch
+        {
+            null => "which no broker has written",
+            { State: not BatchState.Committed } when batch.Header.BaseOffset < ledger.End => "which is not the committed one",
+            _ => null,
+        };
+    }
+}
