@@ -33,6 +33,7 @@ internal sealed partial class ClusterRun : IDisposable
     private const string ExpiringTopic = "expiring";
     private const string RackGroup = "r";
     private const string ShareGroup = "s";
+    private const string ForgottenMetadata = "a majority of the voters has lost committed metadata without a trace";
 
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(0.5);
     private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(5);
@@ -145,18 +146,17 @@ internal sealed partial class ClusterRun : IDisposable
     /// <returns>The failure, also for an exception of the simulation itself; null: none.</returns>
     public string? TryExecute()
     {
-        string? failure;
         try
         {
-            failure = Execute();
+            var failure = Execute();
+            if (!_oracle.Journal.HasForgotten) return failure;
+            EndedEarly = ForgottenMetadata;
+            return null;
         }
         catch (Exception e) // It is reported like a violation, and the other seeds still run.
         {
-            failure = Failed(e.ToString());
+            return Failed(e.ToString());
         }
-        if (failure is null || !_oracle.Journal.MayForget) return failure;
-        EndedEarly = "a majority of the voters has lost committed metadata without a trace";
-        return null;
     }
 
     /// <returns>The failure; null: none.</returns>
@@ -170,7 +170,9 @@ internal sealed partial class ClusterRun : IDisposable
         {
             Run(begin + TimeSpan.FromSeconds(fault.AtSeconds) - World.Now);
             if (Violation() is { } violated) return Failed(violated);
+            var before = World.Now;
             Inflict(fault);
+            begin += World.Now - before; // A clean stop takes time, and the later faults keep their distances.
         }
         Run(begin + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds) - World.Now);
         _backupTool.Stop();
@@ -221,7 +223,7 @@ internal sealed partial class ClusterRun : IDisposable
     {
         if (!_oracle.Journal.MayStop) return false;
         Heal(Brokers);
-        return !RunUntil(() => !_oracle.Journal.MayStop, RepairLimit) && !Brokers.Any(broker => broker.IsServing);
+        return !RunUntil(() => !_oracle.Journal.MayStop, RepairLimit) && !Brokers.Any(broker => broker.RunsController);
     }
 
     /// <summary>A cluster that can't know its metadata must say so.</summary>
@@ -287,7 +289,7 @@ internal sealed partial class ClusterRun : IDisposable
 
     private void Run(TimeSpan time)
     {
-        for (var end = World.Now + time; World.Now < end;)
+        for (var end = World.Now + time; World.Now < end && Violation() is null;)
         {
             World.RunFor(Look < end - World.Now ? Look : end - World.Now);
             RestartBrokers();
@@ -311,7 +313,9 @@ internal sealed partial class ClusterRun : IDisposable
         : _administrator is { IsDone: false } ? "the last reassignments are not done"
         : _mirror?.Undone() ?? NotForwarded();
 
-    private string? Violation() => _oracle.Violation ?? _recorder.Violations.FirstOrDefault() ?? _leaders.Violation
+    /// <summary>Why the run must end now, or null.</summary>
+    private string? Violation() => (_oracle.Journal.HasForgotten ? ForgottenMetadata : null)
+        ?? _oracle.Violation ?? _recorder.Violations.FirstOrDefault() ?? _leaders.Violation
         ?? _mirror?.Violation() ?? Logged(broker => broker.MirrorErrors.Where(_ => !_recorder.HasLost(MirroredTopics.Names)))
         ?? Logged(broker => broker.BackupErrors.Where(error => _backup?.IsExpected(error) != true))
         ?? Brokers.Where(b => b.EndedByItself > 0).Select(b => $"{b.Host} has exited by itself: {b.StartFailed?.Message}").FirstOrDefault();

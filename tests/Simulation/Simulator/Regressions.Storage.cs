@@ -61,6 +61,32 @@ internal static partial class Regressions
             Survives(Flushing, new(5, backup, [host], []), Damage(45, [host], new(DamageKind.RolledBackDirectory, Downtime.CrashOfAll)));
     }
 
+    public static void A_batch_that_is_corrupt_on_all_replicas_is_reported_and_skipped()
+    {
+        var damage = new DiskDamage(DamageKind.FlippedBit, Downtime.CleanStop, First.Topic) { HitsSameBatch = true };
+        using var run = new ClusterRun(1, plan: [Damage(40, ClusterRun.Hosts, damage)], features: Flushing);
+        Assert.Null(run.TryExecute());
+        Assert.Null(run.EndedEarly);
+        Assert.Equal(First.Topic, Assert.Single(run.Losses).Topic);
+    }
+
+    public static void A_partition_that_is_wiped_on_all_replicas_is_reported_and_starts_again()
+    {
+        var damage = new DiskDamage(DamageKind.WipedPartition, Downtime.CrashOfAll, First.Topic);
+        using var run = new ClusterRun(1, plan: [Damage(40, ClusterRun.Hosts, damage)], features: Flushing);
+        Assert.Null(run.TryExecute());
+        Assert.Null(run.EndedEarly);
+        Assert.Equal(First.Topic, Assert.Single(run.Losses).Topic);
+    }
+
+    public static void A_cluster_that_loses_two_of_three_disks_stops_and_says_so()
+    {
+        var damage = new DiskDamage(DamageKind.WipedDirectory, Downtime.CrashOfAll, First.Topic);
+        using var run = new ClusterRun(1, plan: [Damage(20, ["b1", "b2"], damage)], features: Flushing);
+        Assert.Null(run.TryExecute());
+        Assert.Contains("has stopped", run.EndedEarly, StringComparison.Ordinal);
+    }
+
     /// <summary>A broker applied retention by its own clock, and as the leader it made the others delete the records too.</summary>
     public static void A_clock_that_is_a_month_ahead_on_one_broker_deletes_no_record()
     {

@@ -10,6 +10,7 @@ internal sealed class SimulatedLogging(
 {
     private const string ReplicaCategory = "ReplicaActor";
     private const string VoterCategory = "QuorumVoterActor";
+    private const string ControllerCategory = "ControllerActor";
     private const string MirrorCategory = "MirrorRunner";
     private const string BackupCategory = "BackupCoordinator";
 
@@ -17,7 +18,7 @@ internal sealed class SimulatedLogging(
     {
         var name = categoryName[(categoryName.LastIndexOf('.') + 1)..];
         return new Entry(
-            node, name, name == ReplicaCategory ? leaders : null, name == VoterCategory ? voter : null,
+            node, name, name == ReplicaCategory ? leaders : null, name is VoterCategory or ControllerCategory ? voter : null,
             name == MirrorCategory ? mirrorErrors : name == BackupCategory ? backupErrors : null);
     }
 

@@ -19,6 +19,9 @@ internal static class StorageFaultPlan
     /// <summary>Each kind, and those that change a file in place a second time.</summary>
     private static readonly DamageKind[] Kinds = [.. Enum.GetValues<DamageKind>(), .. WhileRunning, DamageKind.TruncatedFile];
 
+    private static readonly DamageKind[] WithinFolder =
+        Array.FindAll(Kinds, kind => kind is not (DamageKind.WipedDirectory or DamageKind.RolledBackDirectory));
+
     private static readonly DamagedFiles[] Files =
     [
         .. Enum.GetValues<DamagedFiles>(), DamagedFiles.Segments, DamagedFiles.Segments, DamagedFiles.LastSegment, DamagedFiles.SideFiles,
@@ -54,7 +57,9 @@ internal static class StorageFaultPlan
     /// <summary>Returns up to three kinds of damage to one folder in one downtime, after the backups that they need.</summary>
     private static IEnumerable<Fault> Damages(Fault fault, int place, IReadOnlyList<string> brokers, Random random)
     {
-        var kinds = random.GetItems(Kinds, random.Next(4) == 0 ? 2 + random.Next(2) : 1);
+        // Several data directories take a majority of the journals with them, which usually ends the run. So that is less frequent.
+        var choices = fault.Hosts.Count > 1 && random.Next(4) > 0 ? WithinFolder : Kinds;
+        var kinds = random.GetItems(choices, random.Next(4) == 0 ? 2 + random.Next(2) : 1);
         var downtime = kinds.All(WhileRunning.Contains) && random.Next(2) == 0
             ? Downtime.None
             : Any([Downtime.CleanStop, Downtime.Crash, Downtime.CrashOfAll, Downtime.PowerCutOfAll], random);

@@ -59,10 +59,11 @@ internal sealed class FetchJudge(PartitionLedger ledger)
         foreach (var batch in batches.Where(each => each.Header is { RecordCount: > 0, Attributes.IsControl: false }))
         {
             if (!batch.Header.Attributes.IsTransactional || ledger.Find(batch) is not { State: BatchState.Committed } written) continue;
-            var isCommitted = written.Marker?.Decides == ControlRecordType.Commit;
+            var outcome = ledger.OutcomeOf(written);
+            var isCommitted = outcome == ControlRecordType.Commit;
             if (delivered.Contains(batch) == isCommitted) continue;
             return isCommitted ? $"{batch} as aborted, although its transaction is committed"
-                : $"{batch} as committed, although its transaction is {(written.Marker is null ? "open" : "aborted")}";
+                : $"{batch} as committed, although its transaction is {(outcome is null ? "open" : "aborted")}";
         }
         return null;
     }

@@ -15,21 +15,19 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
     /// <summary>The entries that may have been committed, that a voter has lost without a trace, and that no majority holds.</summary>
     private readonly HashSet<RecordBatchHeader> _forgotten = [];
 
-    private bool _wereAllWiped;
-
     /// <summary>True if the voters may be unable to elect a controller: a majority is damaged, and repairing entries is not
     /// enough.</summary>
     public bool MayStop => brokers.Count - _impaired.Count < majority
         && _impaired.Values.Any(voter => voter.HasLostState || voter.HasLostLastCopy);
 
-    /// <summary>True if a majority may continue from older metadata, without being able to notice.</summary>
-    public bool MayForget => _forgotten.Count > 0 || _wereAllWiped;
+    /// <summary>True once the voters have continued from older metadata, because too many had lost an entry without a trace.</summary>
+    public bool HasForgotten { get; private set; }
 
     public void Write(SimulatedBroker voter, FileWrite write)
     {
         foreach (var batch in FetchJudge.IntactBatchesOf(write.Bytes))
         {
-            _writers.TryAdd(batch.Header, []);
+            if (_writers.TryAdd(batch.Header, [])) HasForgotten |= _forgotten.Any(entry => entry.BaseOffset >= batch.Header.BaseOffset);
             _writers[batch.Header].Add(voter);
         }
     }
@@ -53,8 +51,8 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         if (!victim.IsRunning) victim.Voter.Starts();
         if (edit.Effect == EditEffect.RollsBack) victim.Voter.RollsBack();
 
-        _wereAllWiped |= _impaired.Values.Count(each => each.IsWiped) == brokers.Count;
-        if (voter.HasLostState && edit.Effect != EditEffect.Wipes)
+        // An empty disk is evident, unless all are empty. That is how a new cluster looks.
+        if (edit.Effect == EditEffect.Wipes ? _impaired.Values.Count(each => each.IsWiped) == brokers.Count : voter.HasLostState)
             _forgotten.UnionWith(voter.LostEntries.Where(entry => _writers[entry].Count >= smallestMajority));
         ForgetRestoredEntries();
     }

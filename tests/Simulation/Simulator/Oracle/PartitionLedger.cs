@@ -169,6 +169,13 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         _committed.Where(batch => batch.Overlaps(from, to)).SelectMany(Needed).Select(record => record.Offset)
             .Where(offset => from <= offset && offset < to);
 
+    /// <summary>Returns how a batch's transaction ends, or null if it is open. A marker counts before it is committed, because the
+    /// coordinator writes it only after it has stored its decision.</summary>
+    public ControlRecordType? OutcomeOf(WrittenBatch batch) => batch.Marker?.Decides ?? _others
+        .Where(other => other.Decides is not null && other.Header.ProducerId == batch.Header.ProducerId)
+        .Where(marker => marker.Header.BaseOffset > batch.Header.BaseOffset && marker.Header.LeaderEpoch >= batch.Header.LeaderEpoch)
+        .MinBy(marker => marker.Header.BaseOffset.Value)?.Decides;
+
     public bool IsDeleted(WrittenBatch batch) => batch.Header.NextOffset <= deletedBefore();
 
     private static bool IsInTransaction(WrittenBatch batch) => batch.Header.Attributes is { IsTransactional: true, IsControl: false };
