@@ -31,7 +31,7 @@ internal sealed partial class ClusterRun
         World.StartProcess("operator", node =>
         {
             var client = new ClusterClient(node, Hosts);
-            _operator = new(client, _recorder, _oracle);
+            _operator = new(client, _recorder, _oracle) { ForcesElections = _features.UncleanElections == UncleanElections.ByOperator };
             _scanner = new(client, _recorder, _oracle);
             Watch(_operator.RunAsync());
             Watch(_scanner.RunAsync());
@@ -45,7 +45,7 @@ internal sealed partial class ClusterRun
         try
         {
             if (number == 0) await CreateTopicAsync(client, ProbeTopic, BrokerCount);
-            if (number == 0) await CreateTopicAsync(client, Topic, Partitions);
+            if (number == 0) await CreateTopicAsync(client, Topic, Partitions, [.. MainTopicConfigs()]);
             for (var i = number; i < _features.Members; i += ClientHosts.Length) StartMember(client, i);
             var partitions = Enumerable.Range(0, Partitions).Select(i => new TopicPartition(Topic, i)).ToArray();
             foreach (var partition in partitions) StartProducer(client, number, partition);
@@ -83,6 +83,12 @@ internal sealed partial class ClusterRun
         {
             _recorder.Violations.Add($"a client failed: {e}");
         }
+    }
+
+    private IEnumerable<(string Key, string Value)> MainTopicConfigs()
+    {
+        if (_features.UncleanElections != UncleanElections.None) yield return ("min.insync.replicas", "1");
+        if (_features.UncleanElections == UncleanElections.ByConfig) yield return ("unclean.leader.election.enable", "true");
     }
 
     private void StartConsumer(ClusterClient client, string group, TopicPartition partition, string? rack)

@@ -36,6 +36,11 @@ internal sealed partial class ClusterRun
             case FaultKind.Slow:
                 foreach (var other in fault.Others) Slow(fault.Hosts[0], other, fault.Seconds);
                 break;
+            case FaultKind.BlockedFetches:
+                network.BlockPort(fault.Hosts[0], fault.Others[0], SimulatedListeners.Port);
+                World.Schedule(
+                    TimeSpan.FromSeconds(fault.Seconds), () => network.UnblockPort(fault.Hosts[0], fault.Others[0], SimulatedListeners.Port));
+                break;
             case FaultKind.PowerLoss:
                 LosePower([.. fault.Hosts.Select(BrokerOf)], fault.Seconds);
                 break;

@@ -97,6 +97,7 @@ internal sealed partial class ClusterRun : IDisposable
         [
             .. FaultPlan.Of(World.Random, Hosts, ClientHosts, _features.Disks > 1)
                 .Concat(_features.LyingDisks ? StorageFaultPlan.Of(storageRandom, Hosts, _features.WrongClock) : [])
+                .Concat(_features.UncleanElections == UncleanElections.None ? [] : FaultPlan.LoneLeader(storageRandom, Hosts))
                 .OrderBy(fault => fault.AtSeconds),
         ];
     }

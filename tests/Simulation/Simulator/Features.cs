@@ -57,6 +57,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>Disks lose, corrupt and roll back files without reporting an error, or hang.</summary>
     public bool LyingDisks { get; init; }
 
+    /// <summary>The main topic commits records with one in-sync replica, and leaders are elected that may lack them.</summary>
+    public UncleanElections UncleanElections { get; init; }
+
     /// <summary>One broker's clock is off by days, and producers also send to a topic with a finite retention. Not in runs with delays or
     /// AMQP, whose records would be due days after the end of the run.</summary>
     public bool WrongClock { get; init; }
@@ -101,6 +104,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             ForcedPromotion = Has(nameof(ForcedPromotion), percent: 30),
             Backups = Has(nameof(Backups), percent: 25),
             LyingDisks = Has(nameof(LyingDisks), percent: 75),
+            UncleanElections = Has(nameof(UncleanElections), percent: 15)
+                ? (UncleanElections)(1 + Draw(seed, "kind of unclean elections", 2))
+                : UncleanElections.None,
             Windows = Has(nameof(Windows), percent: 20),
             WrongClock = Has(nameof(LyingDisks), percent: 75) && Has(nameof(WrongClock), percent: 40)
                 && !Has(nameof(Delays), percent: 30) && !Has(nameof(Amqp), percent: 40),
@@ -176,6 +182,8 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (VoterChanges) all.Add("voter changes");
         if (Disks > 1) all.Add("disks");
         if (LyingDisks) all.Add("lying disks");
+        if (UncleanElections == UncleanElections.ByConfig) all.Add("unclean.leader.election.enable=true");
+        if (UncleanElections == UncleanElections.ByOperator) all.Add("forced unclean elections");
         if (WrongClock) all.Add("a wrong clock");
         if (Windows) all.Add("Windows");
         if (Racks) all.Add("racks");
@@ -189,6 +197,18 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{seed} {name}")));
         return (int)(BinaryPrimitives.ReadUInt32BigEndian(hash) % limit);
     }
+}
+
+/// <summary>Who asks for unclean elections.</summary>
+internal enum UncleanElections
+{
+    None,
+
+    /// <summary>The main topic has <c>unclean.leader.election.enable=true</c>.</summary>
+    ByConfig,
+
+    /// <summary>When the main topic has no leader, the operator forces an election in it, and sometimes in all topics.</summary>
+    ByOperator,
 }
 
 /// <summary>The protocol of a group's members.</summary>

@@ -79,6 +79,18 @@ internal static partial class Regressions
         Assert.Equal(First.Topic, Assert.Single(run.Losses).Topic);
     }
 
+    public static void An_unclean_election_reports_the_records_that_it_loses()
+    {
+        foreach (var elections in (UncleanElections[])[UncleanElections.ByConfig, UncleanElections.ByOperator])
+            InFirstFittingSeed(seed =>
+            {
+                var plan = FaultPlan.LoneLeader(5, leader: "b1", blocked: "b2", crashed: "b3");
+                using var run = new ClusterRun(seed, plan: plan, features: Flushing with { UncleanElections = elections });
+                if (run.TryExecute() is { } failure) Assert.Fail(failure);
+                return run.Losses.Any();
+            });
+    }
+
     public static void A_cluster_that_loses_two_of_three_disks_stops_and_says_so()
     {
         var damage = new DiskDamage(DamageKind.WipedDirectory, Downtime.CrashOfAll, First.Topic);

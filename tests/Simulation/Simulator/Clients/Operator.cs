@@ -19,12 +19,16 @@ internal sealed class Operator(ClusterClient cluster, Recorder recorder, Storage
     /// <summary>Why the operator has rejected a report at its last check, or null.</summary>
     public string? Objection { get; private set; }
 
+    /// <summary>True if the operator does not wait for the eligible replicas of the main topic.</summary>
+    public bool ForcesElections { get; init; }
+
     public async Task RunAsync()
     {
         while (true)
         {
             await cluster.PauseAsync(3);
             await Requests.TryAsync(AcceptLossesAsync);
+            if (ForcesElections && recorder.HasBegun) await Requests.TryAsync(ForceElectionsAsync);
             if (!recorder.IsEnding) continue;
             foreach (var topic in oracle.Metadata.Topics.Values.Where(topic => recorder.HasLost(topic.Name)))
                 foreach (var partition in topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Index)))
@@ -48,6 +52,17 @@ internal sealed class Operator(ClusterClient cluster, Recorder recorder, Storage
             var response = await cluster.AskAnyAsync(new AcceptDataLossRequest([new(report.Topic, report.Index)], Requests.TimeoutMs), 0);
             cluster.Say($"operator: {response.ErrorCode} for accepting the loss in {report.Topic}-{report.Index}");
         }
+        return true;
+    }
+
+    private async Task<bool> ForceElectionsAsync()
+    {
+        var partitions = oracle.Metadata.Topic(ClusterRun.Topic)?.Partitions ?? [];
+        int[] leaderless = [.. partitions.Where(partition => partition.Leader.IsNone).Select(partition => partition.Index)];
+        if (leaderless.Length == 0) return true;
+        ElectLeadersRequest.Topic[]? topics = cluster.Node.Random.Next(3) == 0 ? null : [new(ClusterRun.Topic, leaderless)];
+        var response = await cluster.AskAnyAsync(new ElectLeadersRequest(ElectLeadersRequest.Unclean, topics, Requests.TimeoutMs), 2);
+        cluster.Say($"operator: {response.ErrorCode} for an unclean election in {(topics is null ? "all topics" : ClusterRun.Topic)}");
         return true;
     }
 

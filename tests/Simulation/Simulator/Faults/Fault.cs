@@ -32,6 +32,9 @@ internal enum FaultKind
 
     Slow,
 
+    /// <summary>A broker can't fetch from another, but their voters still reach each other.</summary>
+    BlockedFetches,
+
     /// <summary>kill -9.</summary>
     Crash,
 

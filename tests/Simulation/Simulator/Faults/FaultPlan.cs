@@ -23,6 +23,22 @@ internal static class FaultPlan
         return plan;
     }
 
+    /// <summary>Leaves a leader as the only in-sync replica, and then takes it away while the other two brokers run. Random faults rarely
+    /// do that, because the ISR can't shrink while two voters are down.</summary>
+    public static Fault[] LoneLeader(double at, string leader, string blocked, string crashed) =>
+    [
+        new(at, FaultKind.BlockedFetches, [blocked], [leader], 20),
+        new(at + 6, FaultKind.Crash, [crashed], [], 10),
+        new(at + 15, FaultKind.Crash, [leader], [], 15),
+    ];
+
+    public static Fault[] LoneLeader(Random random, IReadOnlyList<string> brokers)
+    {
+        string[] mixed = [.. brokers];
+        random.Shuffle(mixed);
+        return LoneLeader(random.NextDouble() * (LastFaultSeconds - 20), mixed[0], mixed[1], mixed[2]);
+    }
+
     private static Fault OfDisk(double at, Random random, IReadOnlyList<string> brokers)
     {
         string[] one = [random.Next(4) switch { 0 => Controller, 1 => Leader, _ => brokers[random.Next(brokers.Count)] }];

@@ -50,11 +50,18 @@ internal sealed class SimulatedNetwork
             foreach (var b in others) Cut(a, b);
     }
 
-    /// <summary>Silently drops all data between a host and one port of another host for the rest of the run, like a firewall.</summary>
+    /// <summary>Silently drops all data between a host and one port of another host, like a firewall.</summary>
     public void BlockPort(string from, string host, int port)
     {
         _world.Say(null, FormattableString.Invariant($"network: {from} -> {host}:{port} is blocked"));
         _blockedPorts.Add((from, host, port));
+    }
+
+    /// <summary>Restarts the firewall without the rule of <see cref="BlockPort"/>.</summary>
+    public void UnblockPort(string from, string host, int port)
+    {
+        _blockedPorts.Remove((from, host, port));
+        Reset(from, host);
     }
 
     /// <summary>Ends the cut from one host to another.</summary>

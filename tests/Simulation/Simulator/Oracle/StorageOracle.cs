@@ -140,7 +140,9 @@ internal sealed class StorageOracle
     {
         if (_partitions.TryGetValue(partition, out var known)) return known;
         var ledger = new PartitionLedger(partition, () => _deletedBefore(partition));
-        return _partitions[partition] = (ledger, new(ledger));
+        var allowsUnclean = _features.UncleanElections == UncleanElections.ByOperator
+            || (_features.UncleanElections == UncleanElections.ByConfig && partition.Topic == ClusterRun.Topic);
+        return _partitions[partition] = (ledger, new(ledger) { AllowsUncleanElections = allowsUnclean });
     }
 
     private IEnumerable<SimulatedBroker> ReplicasOf(TopicPartition partition) =>
