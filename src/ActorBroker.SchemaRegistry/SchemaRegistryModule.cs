@@ -6,7 +6,6 @@ using ActorBroker.Controller;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Quotas;
 using ActorBroker.Hosting;
-using ActorBroker.InProcess;
 using ActorBroker.Kafka;
 using ActorBroker.Modules;
 using ActorBroker.SchemaRegistry.Api;
@@ -16,7 +15,6 @@ using ActorBroker.SchemaRegistry.Sinks;
 using ActorBroker.SchemaRegistry.Storage;
 using ActorBroker.SchemaRegistry.Validation;
 using ActorBroker.Sinks;
-using Akka.Actor;
 
 namespace ActorBroker.SchemaRegistry;
 
@@ -44,6 +42,7 @@ internal sealed class SchemaRegistryModule : ISchemaRegistry
         {
             Memory = parts.State[StateKind.Schemas].Open(),
             Losses = () => parts.Metadata.Newest.SchemaLosses,
+            Backoff = new((int)(uint)parts.Environment.NewId()),
         };
         _api = new(_store, cache, log);
         _validator = new(_store, cache);
@@ -58,9 +57,9 @@ internal sealed class SchemaRegistryModule : ISchemaRegistry
 
     public IEnumerable<IApiHandler> CreateHandlers() => [new SchemaRegistryHandler(_api)];
 
-    public void Open(IActorRef gateway)
+    public void Open(ClientOptions own)
     {
-        _client = new(LocalClients.OwnOptionsOf(_parts.Options, gateway) with
+        _client = new(own with
         {
             ClientId = $"schema-registry-{_parts.Options.Id}",
             RequestTimeout = RequestTimeout,

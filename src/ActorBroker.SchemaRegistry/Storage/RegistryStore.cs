@@ -50,6 +50,9 @@ internal sealed class RegistryStore(long maxBytes, TimeProvider time, ILogger lo
     /// <summary>Returns <see cref="Core.Metadata.MetadataImage.SchemaLosses"/>.</summary>
     public Func<int> Losses { get; init; } = static () => 0;
 
+    /// <summary>Chooses the delay after a conflict. Only the holder of <see cref="_writer"/> uses it.</summary>
+    public Random Backoff { get; init; } = Random.Shared;
+
     /// <summary>The latest state that this broker has read, or null while it is loading. It may lack recent changes.</summary>
     public RegistryState? Current => _snapshot?.State;
 
@@ -159,7 +162,7 @@ internal sealed class RegistryStore(long maxBytes, TimeProvider time, ILogger lo
                     await ((Task)RefreshAsync().WaitAsync(StaleReadDelay, time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     return change.Result;
                 }
-                var backoffMs = Random.Shared.Next(Math.Min(1 + conflicts, 20));
+                var backoffMs = Backoff.Next(Math.Min(1 + conflicts, 20));
                 await Task.Delay(TimeSpan.FromMilliseconds(backoffMs), time, deadline.Token).ConfigureAwait(false);
             }
             catch (Exception e) when (e is KafkaException or IOException or TimeoutException)

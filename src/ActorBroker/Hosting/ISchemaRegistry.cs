@@ -1,7 +1,7 @@
+using ActorBroker.Client.Connections;
 using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Modules;
-using Akka.Actor;
 
 namespace ActorBroker.Hosting;
 
@@ -19,6 +19,6 @@ internal interface ISchemaRegistry : IBrokerModule, IAsyncDisposable
     IClientListener Bind(ListenerParts parts);
 
     /// <summary>Starts loading the schemas in the background.</summary>
-    /// <param name="gateway">Connects clients in this process.</param>
-    void Open(IActorRef gateway);
+    /// <param name="own">The options of a client that acts as this broker.</param>
+    void Open(ClientOptions own);
 }

@@ -34,17 +34,19 @@ internal sealed class KafkaListeners : IKafkaListeners
 {
     private readonly ImmutableArray<(ListenerOptions Options, IClientListener Listener)> _all;
     private readonly int _between; // This is the index of the listener that other brokers use.
+    private readonly BrokerOptions _options;
     private readonly BrokerSystem _system;
     private readonly ClientConnections _inProcess;
     private readonly MetadataAnnouncer _announcer;
 
     private KafkaListeners(
-        ImmutableArray<(ListenerOptions, IClientListener)> all, int between, BrokerSystem system, ClientConnections inProcess,
+        ImmutableArray<(ListenerOptions, IClientListener)> all, int between, BrokerParts broker, ClientConnections inProcess,
         MetadataAnnouncer announcer)
     {
         _all = all;
         _between = between;
-        _system = system;
+        _options = broker.Options;
+        _system = broker.System;
         _inProcess = inProcess;
         _announcer = announcer;
     }
@@ -91,7 +93,7 @@ internal sealed class KafkaListeners : IKafkaListeners
             var between = Math.Max(0, options.Listeners.Select(listener => listener.Name).ToList().IndexOf(options.InterBroker.Listener));
             var inProcess = Connections(options.Listeners[between]);
             return all = new KafkaListeners(
-                bound.ToImmutable(), between, parts.System, inProcess,
+                bound.ToImmutable(), between, parts, inProcess,
                 new MetadataAnnouncer(parts.Metadata, inProcess, environment.ClientTime))
             {
                 Schemas = frontEnd.Schemas,
@@ -151,7 +153,7 @@ internal sealed class KafkaListeners : IKafkaListeners
     {
         var own = Endpoints[_between];
         Gateway = _system.Start(InProcessGateway.Props(_inProcess, own.Host.Length == 0 ? LocalHost : own.Host, own.Port), "gateway");
-        Schemas?.Open(Gateway);
+        Schemas?.Open(LocalClients.OwnOptionsOf(_options, Gateway));
         foreach (var (_, listener) in _all) listener.Start();
     }
 

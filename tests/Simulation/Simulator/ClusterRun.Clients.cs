@@ -51,6 +51,7 @@ internal sealed partial class ClusterRun
             foreach (var partition in partitions) StartProducer(client, number, partition);
             if (number == 1) _mirror?.StartTarget(client);
             if (number == 0 && _backup is not null) Watch(_backup.OperateAsync(client));
+            if (_features.Registry) StartRegistrar(client, number);
             if (_features.Delays)
             {
                 await CreateTopicAsync(client, DelayedTopic, 1, ("delivery.delay.ms", "2000"));
@@ -89,6 +90,12 @@ internal sealed partial class ClusterRun
     {
         if (_features.UncleanElections != UncleanElections.None) yield return ("min.insync.replicas", "1");
         if (_features.UncleanElections == UncleanElections.ByConfig) yield return ("unclean.leader.election.enable", "true");
+    }
+
+    private void StartRegistrar(ClusterClient client, int number)
+    {
+        _registrars.Add(new(client, _recorder, _schemas, string.Create(CultureInfo.InvariantCulture, $"registrar{number}")));
+        Watch(_registrars[^1].RunAsync());
     }
 
     private void StartConsumer(ClusterClient client, string group, TopicPartition partition, string? rack)
@@ -185,6 +192,7 @@ internal sealed partial class ClusterRun
         if (_features.Exchanges) others.AddRange([ExchangeTopic, BoundTopics[0]]);
         if (_features.Sinks) others.Add(ArchivedTopic);
         if (_features.Amqp) others.AddRange([AmqpClient.Work, AmqpClient.Copy]);
+        if (_features.Registry) others.Add(Registrar.Topic);
         if (_features.Mirror) others.AddRange(MirroredTopics.Names);
         var view = new AdministratorView(ConsumedByAll, MadePartition, others)
         {

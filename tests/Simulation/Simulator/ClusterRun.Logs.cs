@@ -18,8 +18,8 @@ internal sealed partial class ClusterRun
     private static readonly string[] TopicsWithSinks = [ArchivedTopic, Teller.Topic, DelayedTopic];
     private static readonly string[] CheckedInOtherWays =
     [
-        Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, EventWriter.Topic, ProbeTopic, .. BoundTopics,
-        .. MirroredTopics.Names,
+        Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, EventWriter.Topic, ProbeTopic, Registrar.Topic,
+        .. BoundTopics, .. MirroredTopics.Names,
     ];
 
     /// <summary>Describes two replicas of a queue that have different messages, or of a topic without compaction that start or end at

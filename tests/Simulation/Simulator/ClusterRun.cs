@@ -53,6 +53,8 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly KeyValueTable _table = new();
     private readonly List<EventWriter> _eventWriters = [];
     private readonly EventHistory _events = new();
+    private readonly List<Registrar> _registrars = [];
+    private readonly SchemaHistory _schemas = new();
     private readonly SinkDisk _sinkDisk;
     private readonly AmqpWorkload _amqp;
     private readonly BackupTool _backupTool;
@@ -129,7 +131,7 @@ internal sealed partial class ClusterRun : IDisposable
         + $"{_recorder.ProducedCount} records, {_recorder.ConsumedCount} consumed ({_recorder.FollowerReads} from followers), "
         + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, "
         + $"{_events.Values.Count} events ({_events.Refused.Count} refused), {_amqp.History.Confirmed.Count} confirms, "
-        + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, "
+        + $"{_schemas.Assigned.Count} schemas, {_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, "
         + $"{Brokers.Sum(broker => broker.WindowsFiles?.Violations)} sharing violations, "
         + $"{(_mirror is null ? "" : $"{_mirror}, ")}"
         + $"{(_backup is null ? "" : $"{_backup.Points.Count} recovery points, ")}"
@@ -204,6 +206,7 @@ internal sealed partial class ClusterRun : IDisposable
         if (_leaders.Count == 0) return Failed("the brokers' logs had no entry about a leader, so leaders were not checked");
         var anomalies = HistoryChecker.Check(History());
         if (!anomalies.IsEmpty) return Failed(string.Join("\n  ", anomalies.Take(5)) + Count(anomalies.Length));
+        if (_features.Failback && _mirror is not null && FailBack(_mirror) is { } notBack) return Failed(Violation() ?? notBack);
         return _backup is not null && CheckBackup(_backup) is { } unrestorable ? Failed(unrestorable) : null;
     }
 
@@ -249,6 +252,18 @@ internal sealed partial class ClusterRun : IDisposable
         var scanner = _scanner!; // Begin has started it.
         scanner.Node.Queue(() => Watch(scanner.ReadAllAsync()));
         return RunUntil(() => scanner.Unread is null, RepairLimit) ? null : scanner.Unread;
+    }
+
+    /// <summary>Fails back while the former source has faults again, and one broker of this cluster restarts.</summary>
+    /// <returns>The failure; null: none.</returns>
+    private string? FailBack(MirrorRun mirror)
+    {
+        var failback = mirror.StartFailback();
+        Run(TimeSpan.FromSeconds(World.Random.NextDouble() * 4));
+        Restart(Brokers[World.Random.Next(Brokers.Length)]);
+        if (!RunUntil(() => failback.Undone is null && IsHealthy(), SettleLimit)) return $"no failback: {failback.Undone ?? Unhealthy()}";
+        return mirror.FailbackDifference(
+            partition => ReplicasOf(_oracle.Metadata.Topic(partition.Topic)!).First(replica => replica.Partition == partition).Committed());
     }
 
     private string? FinalDifference() => Unhealthy() ?? _oracle.Defect() ?? Unequal() ?? Diverged() ?? NotForwarded() ?? NotMirrored();
@@ -310,6 +325,7 @@ internal sealed partial class ClusterRun : IDisposable
         : _bank.Exists(teller => !teller.IsDone) || _auditor is { IsDone: false } ? "the bank is not audited"
         : _workers.Exists(worker => !worker.IsDone) ? "the share group has not finished all records"
         : _eventWriters.Exists(writer => !writer.IsDone) ? "a key lacks events that were acknowledged"
+        : _registrars.Exists(registrar => !registrar.IsDone) ? "the schema registry is unavailable"
         : _features.Amqp && _amqp.History.FinishedPublishers < ClientHosts.Length ? "a publisher waits for its confirms"
         : _administrator is { IsDone: false } ? "the last reassignments are not done"
         : _mirror?.Undone() ?? NotForwarded();

@@ -73,6 +73,12 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>The <see cref="Mirror"/> is promoted by force, usually while its source is still being written to.</summary>
     public bool ForcedPromotion { get; init; }
 
+    /// <summary>At the end, the source of the <see cref="Mirror"/> mirrors the promoted topics back, and is promoted in turn.</summary>
+    public bool Failback { get; init; }
+
+    /// <summary>Each broker has a schema registry, in which clients register and delete schemas.</summary>
+    public bool Registry { get; init; }
+
     /// <summary>The cluster is backed up continuously, and a recovery point is restored in a new cluster.</summary>
     public bool Backups { get; init; }
 
@@ -102,6 +108,8 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
             Mirror = Has(nameof(Mirror), percent: 36),
             ForcedPromotion = Has(nameof(ForcedPromotion), percent: 30),
+            Failback = Has(nameof(Failback), percent: 50),
+            Registry = Has(nameof(Registry), percent: 30),
             Backups = Has(nameof(Backups), percent: 25),
             LyingDisks = Has(nameof(LyingDisks), percent: 75),
             UncleanElections = Has(nameof(UncleanElections), percent: 15)
@@ -176,6 +184,8 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Sinks) all.Add("sinks");
         if (Conditions) all.Add("conditional appends");
         if (Mirror) all.Add(ForcedPromotion ? "a mirror with a forced promotion" : "a mirror");
+        if (Mirror && Failback) all.Add("failback");
+        if (Registry) all.Add("the schema registry");
         if (Backups) all.Add("a backup");
         if (TopicConfigs) all.Add("topic configs");
         if (Balancing) all.Add("balancing");

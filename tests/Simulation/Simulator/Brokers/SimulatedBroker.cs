@@ -9,6 +9,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
+using ActorBroker.SchemaRegistry;
 using ActorBroker.Tests.Simulation.Simulator.Backups;
 using ActorBroker.Tests.Simulation.Simulator.Network;
 using ActorBroker.Tests.Simulation.Simulator.World;
@@ -223,8 +224,12 @@ internal sealed class SimulatedBroker : IDisposable
                 Listeners = parts =>
                 {
                     Replicas = parts.Broker.Replicas;
-                    return new SimulatedListeners(node, parts.Broker, parts.Handlers, parts.Queues, _features.Amqp);
+                    return new SimulatedListeners(node, parts.Broker, parts.Handlers, parts.Queues, _features.Amqp)
+                    {
+                        Schemas = parts.Schemas,
+                    };
                 },
+                SchemaRegistry = (parts, controller) => new SchemaRegistryModule(parts, controller),
                 IsRefused = (host, port) => IsRefusedAsync(node, host, port),
                 MirrorConnector = _ => SimulatedStream.ConnectorOf(node),
                 Pool = new SimulatedPool(node),

@@ -2,8 +2,10 @@ using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Amqp;
 using ActorBroker.Apis;
+using ActorBroker.Client.Connections;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Diagnostics;
+using ActorBroker.Hosting;
 using ActorBroker.Kafka;
 using ActorBroker.Modules;
 using ActorBroker.Queues;
@@ -36,6 +38,9 @@ internal sealed class SimulatedListeners(
 
     public string LocalAddress => string.Create(CultureInfo.InvariantCulture, $"{node.Name}:{Port}");
 
+    /// <summary>Null if the broker has no schema registry. Clients reach it through their Kafka connections.</summary>
+    public ISchemaRegistry? Schemas { get; init; }
+
     public IActorRef Gateway => ActorRefs.Nobody;
 
     public IEnumerable<(string Listener, int Count)> Connections => [(Name, _connections.Count)];
@@ -43,6 +48,7 @@ internal sealed class SimulatedListeners(
     public void Open()
     {
         _port = node.Listen(Port, Accept);
+        Schemas?.Open(new([new HostAndPort(node.Name, Port)]) { Time = node.Time, Connect = SimulatedStream.ConnectorOf(node) });
         if (!hasAmqp) return;
         _amqp = new(parts, handlers, queues, AmqpName);
         _amqp.Start();
@@ -52,6 +58,7 @@ internal sealed class SimulatedListeners(
 
     public async ValueTask DisposeAsync()
     {
+        if (Schemas is not null) await Schemas.DisposeAsync().ConfigureAwait(false);
         _port?.Dispose();
         _amqpPort?.Dispose();
         if (_amqp is not null) await _amqp.DisposeAsync().ConfigureAwait(false);

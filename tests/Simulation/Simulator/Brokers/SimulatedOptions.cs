@@ -16,13 +16,20 @@ internal static class SimulatedOptions
     /// <summary>Of all share groups.</summary>
     public const string DeadLetterTopic = "dlq";
 
-    private static readonly ConcurrentDictionary<(int Id, int Brokers, bool Flushes, int Disks, bool Racks, bool Balancing), BrokerOptions>
-        Known = new();
+    private static readonly ConcurrentDictionary<(int Id, int Brokers, Features Features), BrokerOptions> Known = new();
 
     private static readonly ConcurrentDictionary<(string Host, bool Flushes), BrokerOptions> KnownSingle = new();
 
-    public static BrokerOptions Of(int id, int brokers, Features features) => Known.GetOrAdd(
-        (id, brokers, features.Flushes, features.Disks, features.Racks, features.Balancing), key => Load(key.Id, key.Brokers, features));
+    public static BrokerOptions Of(int id, int brokers, Features features)
+    {
+        // Loading is slow, so runs share their options if they differ only in other features.
+        var configured = new Features(features.Flushes, Members: 0, Administrator: false, features.Disks, features.Racks)
+        {
+            Balancing = features.Balancing,
+            Registry = features.Registry,
+        };
+        return Known.GetOrAdd((id, brokers, configured), static key => Load(key.Id, key.Brokers, key.Features));
+    }
 
     /// <summary>Returns the options of a cluster with one broker.</summary>
     public static BrokerOptions OfSingleBroker(string host, bool flushes) => KnownSingle.GetOrAdd((host, flushes), static key =>
@@ -76,7 +83,7 @@ internal static class SimulatedOptions
             ["share.coordinator.state.topic.segment.bytes"] = "4096",
             ["sinks.files.dir"] = SinkDisk.Root,
             ["backup.allowed.urls"] = BackupDisk.AllowedUrl,
-            ["mirror.allowed.hosts"] = SourceBroker.Host,
+            ["mirror.allowed.hosts"] = string.Join(',', ClusterRun.Hosts.Add(SourceBroker.Host)),
             ["leader.imbalance.check.interval.seconds"] = "20",
             ["log.flush.offset.checkpoint.interval.ms"] = "10000",
             ["log.scrub.interval.ms"] = "10000",
@@ -98,6 +105,7 @@ internal static class SimulatedOptions
             keys["replica.rebalance.dead.broker.ms"] = "3000";
             keys["replica.rebalance.throttled.rate"] = "50000";
         }
+        if (features.Registry) keys["listeners"] += $",REGISTRY://{host}:8081";
         if (!features.Flushes) keys["write.caching"] = "true";
         return keys;
     }

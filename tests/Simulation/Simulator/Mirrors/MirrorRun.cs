@@ -3,6 +3,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
+using ActorBroker.Tests.Simulation.Simulator.Faults;
 using ActorBroker.Tests.Simulation.Simulator.World;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Mirrors;
@@ -10,6 +11,8 @@ namespace ActorBroker.Tests.Simulation.Simulator.Mirrors;
 /// <summary>The part of a run with <see cref="Features.Mirror"/>: the run's cluster mirrors a source cluster, and is promoted.</summary>
 internal sealed class MirrorRun : IDisposable
 {
+    private static readonly TimeSpan FailbackFaults = TimeSpan.FromSeconds(20);
+
     private readonly Recorder _recorder;
     private readonly Features _features;
     private readonly Func<MetadataImage> _newest;
@@ -52,6 +55,27 @@ internal sealed class MirrorRun : IDisposable
         _target = new(client, _recorder, _source!, _newest, _watch);
         _watch(_target.RunAsync(_operator, isAudited: !_features.ForcedPromotion));
     }
+
+    /// <summary>Restarts the source, which has stopped after the promotion, and lets it mirror the target.</summary>
+    public Failback StartFailback()
+    {
+        _broker.Start();
+        var node = _world.StartProcess("failback-client", started => _watch(_broker.InjectFaultsAsync(started.Time, FailbackFaults)));
+        var failback = new Failback(
+            new(node, [SourceBroker.Host]), _recorder, _features.ForcedPromotion || _recorder.HasLost(MirroredTopics.Names));
+        node.Queue(() => _watch(failback.RunAsync()));
+        return failback;
+    }
+
+    /// <summary>Describes how the former source differs from the target after the failback. Returns null if it does not.</summary>
+    public string? FailbackDifference(Func<TopicPartition, CommittedLog> targetLogOf) => (
+        from partition in MirroredTopics.Partitions
+        // The former source keeps records that are only a gap on the target.
+        where !_recorder.HasLost(partition.Topic)
+        let log = new PromotedLog(_broker.LogOf(partition), targetLogOf(partition), _recorder.DeletedBefore(partition), IsCompacted(partition))
+        let difference = log.Difference()
+        where difference is not null
+        select $"after the failback, {partition} differs from the promoted cluster: {difference}").FirstOrDefault();
 
     public void Dispose() => _broker.Dispose();
 
@@ -101,11 +125,12 @@ internal sealed class MirrorRun : IDisposable
         return null;
     }
 
+    private bool IsCompacted(TopicPartition partition) =>
+        partition == MirroredTopics.OfTable || (partition.Topic == MirroredTopics.Bank && MirroredTopics.IsBankCompacted(_features));
+
     private string? ReplicaDifference(TopicPartition partition, CommittedLog copy, CommittedLog source)
     {
-        var isCompacted = partition == MirroredTopics.OfTable
-            || (partition.Topic == MirroredTopics.Bank && MirroredTopics.IsBankCompacted(_features));
-        var log = new PromotedLog(copy, source, _recorder.DeletedBefore(partition), isCompacted)
+        var log = new PromotedLog(copy, source, _recorder.DeletedBefore(partition), IsCompacted(partition))
         {
             SourceHasGoneOn = _features.ForcedPromotion,
         };
@@ -120,7 +145,7 @@ internal sealed class MirrorRun : IDisposable
         _source = new(client, _recorder, _features, _watch);
         _watch(_source.RunAsync());
         await client.WaitUntilAsync(() => _recorder.HasBegun);
-        var faults = _broker.InjectFaultsAsync(client.Node.Time);
+        var faults = _broker.InjectFaultsAsync(client.Node.Time, TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds));
         await client.WaitUntilAsync(() => _newest().Mirrors.Mirror(MirrorOperator.Name)?.State is MirrorState.Promoted);
         _promotedAt = _world.Now;
         _broker.EndFaults();

@@ -1,6 +1,5 @@
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
-using ActorBroker.Tests.Simulation.Simulator.Faults;
 using ActorBroker.Tests.Simulation.Simulator.World;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Mirrors;
@@ -35,14 +34,14 @@ internal sealed class SourceBroker(SimulatedWorld world, Features features) : ID
 
     public CommittedLog LogOf(TopicPartition partition) => new(_broker, partition);
 
-    /// <summary>Injects one fault at a time, for as long as the target suffers its own. Afterward, the broker is running.</summary>
+    /// <summary>Injects one fault at a time, for a while. Afterward, the broker is running.</summary>
     /// <param name="time">The clock of a process that has no faults.</param>
-    public async Task InjectFaultsAsync(TimeProvider time)
+    public async Task InjectFaultsAsync(TimeProvider time, TimeSpan duration)
     {
-        _faultsEnd = world.Now + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds);
+        _faultsEnd = world.Now + duration;
         while (true)
         {
-            await Task.Delay(TimeSpan.FromSeconds(1 + (_random.NextDouble() * 20)), time);
+            await Task.Delay(TimeSpan.FromSeconds(1 + (_random.NextDouble() * duration.TotalSeconds / 3)), time);
             if (world.Now >= _faultsEnd) return;
             var heal = Inject();
             await Task.Delay(TimeSpan.FromSeconds(0.5 + (_random.NextDouble() * _random.NextDouble() * 12)), time);

@@ -57,6 +57,8 @@ internal sealed class StorageOracle
 
     public PartitionLedger LedgerOf(TopicPartition partition) => Of(partition).Ledger;
 
+    public bool HasUnknowableLoss(TopicPartition partition) => Of(partition).Judge.UnknowableLosses > 0;
+
     /// <summary>Applies an edit, and finds out what it destroys.</summary>
     public void JudgeDamage(SimulatedBroker victim, DiskEdit edit)
     {
