@@ -12,32 +12,22 @@ internal static partial class Log
         "{Directory} is offline until it is reopened: a write or flush failed, leaving the on-disk state unknown")]
     public static partial void Offline(ILogger logger, Exception cause, string directory);
 
-    [LoggerMessage(1003, LogLevel.Warning,
-        "{File}: truncated from {Total} to {Valid} bytes because the remaining bytes are not a valid batch")]
-    public static partial void TailTruncated(ILogger logger, string file, long valid, long total);
+    [LoggerMessage(1003, LogLevel.Warning, "{File}: truncating at offset {LogEnd}, because no intact batch continues the log there")]
+    public static partial void TailTruncated(ILogger logger, string file, long logEnd);
 
-    [LoggerMessage(1004, LogLevel.Warning, "{File}: deleted because the log now ends before this segment, at offset {LogEnd}")]
-    public static partial void SegmentDropped(ILogger logger, string file, long logEnd);
+    [LoggerMessage(1005, LogLevel.Warning, "{File} is corrupt or incomplete; rebuilding it from the batches")]
+    public static partial void Rebuilds(ILogger logger, string file);
 
-    [LoggerMessage(1005, LogLevel.Warning, "{File}: an index is missing or does not match the log; rebuilding both indexes")]
-    public static partial void IndexesRebuilt(ILogger logger, string file);
+    [LoggerMessage(1006, LogLevel.Information, "{File}: removed because it is not part of the log")]
+    public static partial void FileRemoved(ILogger logger, string file);
 
-    [LoggerMessage(1006, LogLevel.Information, "{File}: removed because {Reason}")]
-    public static partial void FileRemoved(ILogger logger, string file, string reason);
-
-    [LoggerMessage(1007, LogLevel.Error,
-        "{Directory}: the checkpointed log start offset {Checkpointed} is inconsistent with the log files. Starting the log at {First}; "
-        + "deleted records may reappear")]
-    public static partial void EndsBeforeStart(ILogger logger, string directory, long checkpointed, long first);
+    [LoggerMessage(1007, LogLevel.Warning, "{Directory}: a copy of the manifest is corrupt or outdated; rewriting it from {Source}")]
+    public static partial void ManifestDamaged(ILogger logger, string directory, string source);
 
     [LoggerMessage(1008, LogLevel.Error,
         "{Directory}: the records from offset {LogEnd} up to {Flushed} are lost. They were flushed before the last shutdown, so files have "
         + "since been removed or corrupted")]
     public static partial void FlushedIsLost(ILogger logger, string directory, long logEnd, long flushed);
-
-    [LoggerMessage(1009, LogLevel.Debug,
-        "{Directory}: recovered offsets {LogStart} to {LogEnd} after an unclean shutdown, reading {Segments} segment(s)")]
-    public static partial void Recovered(ILogger logger, string directory, long logStart, long logEnd, int segments);
 
     [LoggerMessage(1010, LogLevel.Warning, "{File} is corrupt; {Instead}")]
     public static partial void CheckpointDamaged(ILogger logger, string file, string instead);
@@ -68,4 +58,24 @@ internal static partial class Log
     [LoggerMessage(1041, LogLevel.Warning,
         "Other users may be able to read {Count} logs in {Directory}. Make this process's user their owner, on a disk with permissions")]
     public static partial void LogsStayReadable(ILogger logger, int count, string directory);
+
+    [LoggerMessage(1060, LogLevel.Warning,
+        "Both copies of the superblock in {Directory} are corrupt or missing; rebuilding it from meta.properties and the logs")]
+    public static partial void SuperblockLost(ILogger logger, string directory);
+
+    [LoggerMessage(1061, LogLevel.Warning, "A copy of the superblock in {Directory} is corrupt or missing; writing it again")]
+    public static partial void SuperblockRepaired(ILogger logger, string directory);
+
+    [LoggerMessage(1070, LogLevel.Information,
+        "Converting {Directory} from the format of an earlier release. This reads all records of its {Partitions} partition(s)")]
+    public static partial void Converting(ILogger logger, string directory, int partitions);
+
+    [LoggerMessage(1071, LogLevel.Information, "Converting {Directory}: {Percent}% done")]
+    public static partial void ConversionProgress(ILogger logger, string directory, long percent);
+
+    [LoggerMessage(1072, LogLevel.Information, "{Directory} now has the current format")]
+    public static partial void Converted(ILogger logger, string directory);
+
+    [LoggerMessage(1073, LogLevel.Warning, "{File} is corrupt; converting the directory without it")]
+    public static partial void OldFileCorrupt(ILogger logger, string file);
 }

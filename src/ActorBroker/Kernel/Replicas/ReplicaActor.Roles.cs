@@ -1,4 +1,5 @@
 using ActorBroker.Core.Replicas;
+using ActorBroker.Journal;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Fetching;
 using Akka.Actor;
@@ -30,7 +31,7 @@ internal sealed partial class ReplicaActor
         else FlushAndTakeRole(_state, _asker);
     }
 
-    private void Open(IActorRef asker) => _disk!.Open(_assigned!.Log with { HighestEpoch = _assigned.Image.LeaderEpoch }, failure =>
+    private void Open(IActorRef asker) => _disk!.Open(_assigned!.Log, failure =>
     {
         if (failure is null)
         {

@@ -177,22 +177,23 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     /// a new segment is left to the background.</param>
     public void Write(Action<Exception?> written, bool isUrgent = false)
     {
-        if (PartitionLog!.WritingRolls || (PartitionLog.WritingMayWait && !isUrgent && !_holdsFlushes))
+        var log = PartitionLog!;
+        if (log.WritingRolls || (log.WritingMayWait && !isUrgent && !_holdsFlushes))
         {
-            WriteInBackground(PartitionLog, written);
+            WriteInBackground(log, written);
             return;
         }
         LogStorageException? failure = null;
         try
         {
-            WriteStaged(PartitionLog);
+            WriteStaged(log);
         }
         catch (LogStorageException e)
         {
             failure = e;
         }
         Written(failure, written);
-        if (PartitionLog.IsWriteBackDue) FlushIfDue();
+        if (log.Flushes.IsWriteBackDue) FlushIfDue();
     }
 
     /// <summary>Starts a flush, unless one runs. The replica's actor passes the result to <see cref="Flushed"/>.</summary>
@@ -205,7 +206,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
         {
             var log = PartitionLog!;
             var group = log.Config.HasFlushRule ? _queue.Flushes : _queue.BulkFlushes;
-            group.Submit(isWriteBack ? log.BeginWriteBack() : log.BeginFlush(), replica.Actor);
+            group.Submit(isWriteBack ? log.Flushes.BeginWriteBack() : log.BeginFlush(), replica.Actor);
             _isFlushing = true;
         }
         catch (LogStorageException e)
@@ -219,8 +220,8 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     public void FlushIfDue()
     {
         if (!IsIdle || PartitionLog!.IsOffline) return;
-        if (PartitionLog.IsWriteBackDue) Flush(isWriteBack: true);
-        else if (PartitionLog.IsFlushDue(environment.NowMs)) Flush();
+        if (PartitionLog.Flushes.IsWriteBackDue) Flush(isWriteBack: true);
+        else if (PartitionLog.Flushes.IsDue(environment.NowMs)) Flush();
     }
 
     /// <returns>Whether the flush succeeded.</returns>
