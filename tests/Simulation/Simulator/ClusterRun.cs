@@ -94,7 +94,7 @@ internal sealed partial class ClusterRun : IDisposable
         _backup = backupDisk is null ? null : new(World, backupDisk, _recorder, _amqp.History, () => _oracle.Metadata);
         _backupTool = new(Brokers, Features.RandomOf(seed, nameof(Features.Windows)));
         var storageRandom = Features.RandomOf(seed, nameof(Features.LyingDisks));
-        _storage = new(World, Brokers, _oracle, storageRandom, StartAfter);
+        _storage = new(World, Brokers, _oracle, storageRandom, StartAfter) { CachesWrites = !_features.Flushes };
         Plan = plan ??
         [
             .. FaultPlan.Of(World.Random, Hosts, ClientHosts, _features.Disks > 1)
@@ -243,7 +243,7 @@ internal sealed partial class ClusterRun : IDisposable
     private bool RepairsDamage()
     {
         Heal(Brokers);
-        return Damages.Count == 0 || RunUntil(() => IsHealthy() && _oracle.Defect() is null, RepairLimit);
+        return _storage.Victims.Count == 0 || RunUntil(() => IsHealthy() && _oracle.Defect() is null, RepairLimit);
     }
 
     /// <returns>The failure; null: none.</returns>

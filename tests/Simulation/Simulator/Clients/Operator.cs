@@ -30,7 +30,7 @@ internal sealed class Operator(ClusterClient cluster, Recorder recorder, Storage
             await Requests.TryAsync(AcceptLossesAsync);
             if (ForcesElections && recorder.HasBegun) await Requests.TryAsync(ForceElectionsAsync);
             if (!recorder.IsEnding) continue;
-            foreach (var topic in oracle.Metadata.Topics.Values.Where(topic => recorder.HasLost(topic.Name)))
+            foreach (var topic in oracle.Metadata.Topics.Values.Where(topic => MayHang(topic.Name)))
                 foreach (var partition in topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Index)))
                     if (oracle.LedgerOf(partition) is { HasOpenTransactions: true } or { HasLostMarker: true })
                         await Requests.TryAsync(() => AbortHangingAsync(partition));
@@ -39,6 +39,9 @@ internal sealed class Operator(ClusterClient cluster, Recorder recorder, Storage
 
     private static bool NeedsDecision(DescribeHealthResponse.Partition report) => report.Losses.Length > 0 || report.Faults.Any(
         fault => !fault.IsAccepted && (ReplicaFaultKind)fault.Kind is ReplicaFaultKind.Unrepairable or ReplicaFaultKind.Diverged);
+
+    /// <summary>The source decides the transactions of a mirrored topic.</summary>
+    private bool MayHang(string topic) => recorder.HasLost(topic) && oracle.Metadata.MirrorOf(topic) is null;
 
     private async Task<bool> AcceptLossesAsync()
     {

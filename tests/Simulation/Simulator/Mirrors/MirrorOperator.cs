@@ -47,6 +47,7 @@ internal sealed class MirrorOperator(ClusterClient cluster, Recorder recorder, S
         {
             MirrorState.Paused or MirrorState.Running when _hasForced => MirrorOperation.ForcePromote,
             MirrorState.Paused => MirrorOperation.Resume,
+            MirrorState.Running or MirrorState.Promoting when HasGap(mirror) => MirrorOperation.Resume,
             MirrorState.Running when source.IsIdle && !forces => MirrorOperation.Promote,
             MirrorState.Running when Random.Next(15) == 0 => MirrorOperation.Pause,
             _ => null,
@@ -55,6 +56,10 @@ internal sealed class MirrorOperator(ClusterClient cluster, Recorder recorder, S
         else if (mirror.State is MirrorState.Running && Random.Next(3) == 0) await VerifyAsync();
         return mirror.State is MirrorState.Promoted && mirror.Topics.All(topic => topic.Phase is MirrorPhase.Promoted);
     }
+
+    /// <summary>The source may have deleted the records that the target has lost. The operator acknowledges that.</summary>
+    private bool HasGap(DescribeMirrorsResponse.Mirror mirror) =>
+        mirror.Topics.Any(topic => recorder.HasLost(topic.Name) && topic.Partitions.Any(partition => partition.NeedsOperator));
 
     private async Task<bool> AlterAsync(AlterMirrorRequest request)
     {

@@ -103,10 +103,16 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
             var candidates = _others.FindAll(
                 batch => batch.Header.BaseOffset >= End && batch.Header.NextOffset <= highWatermark && batch.Writers.ContainsKey(leader));
             if (candidates.Count == 0) return;
-            var first = candidates.Min(batch => batch.Header.BaseOffset.Value);
-            candidates.RemoveAll(batch => batch.Header.BaseOffset.Value > first);
-            var onDisk = candidates.Count > 1 ? stored() : [];
-            Commit(candidates.OrderBy(onDisk.Contains).ThenBy(batch => batch.Writers[leader]).Last(), epoch);
+            var onDisk = candidates.Exists(batch => RivalsOf(batch).Any()) ? stored() : [];
+            // Of two batches that share offsets, the log has the one on the disk, or else the one that was written later.
+            var next = candidates.Where(batch => RivalsOf(batch).All(rival => RankOf(rival).CompareTo(RankOf(batch)) < 0))
+                .MinBy(batch => batch.Header.BaseOffset.Value);
+            Commit(next!, epoch); // The batch with the highest rank qualifies.
+
+            (bool, long) RankOf(WrittenBatch batch) => (onDisk.Contains(batch), batch.Writers[leader]);
+
+            IEnumerable<WrittenBatch> RivalsOf(WrittenBatch batch) =>
+                candidates.Where(other => other != batch && other.Overlaps(batch.Header.BaseOffset, batch.Header.NextOffset));
         }
     }
 

@@ -19,10 +19,13 @@ internal sealed class StorageFaults(
     private readonly Dictionary<SimulatedBroker, DiskHistory> _histories =
         brokers.ToDictionary(broker => broker, broker => new DiskHistory(broker));
 
+    /// <summary>True if brokers confirm records before they flush them.</summary>
+    public bool CachesWrites { get; init; }
+
     /// <summary>The damage that was done so far.</summary>
     public List<string> Damages { get; } = [];
 
-    /// <summary>The brokers that <see cref="Damages"/> has hit.</summary>
+    /// <summary>The brokers that may have lost records which they had confirmed.</summary>
     public HashSet<SimulatedBroker> Victims { get; } = [];
 
     public void Inflict(Fault fault, SimulatedBroker[] victims)
@@ -52,7 +55,11 @@ internal sealed class StorageFaults(
         }
     }
 
-    public void CutPower(SimulatedBroker broker) => oracle.JudgePowerCut(broker, () => broker.LosePower(random));
+    public void CutPower(SimulatedBroker broker)
+    {
+        if (CachesWrites) Victims.Add(broker);
+        oracle.JudgePowerCut(broker, () => broker.LosePower(random));
+    }
 
     /// <summary>Kills a broker, and replaces one of its data directories with an empty disk.</summary>
     public void ReplaceDisk(SimulatedBroker broker, string directory)
