@@ -17,6 +17,10 @@ internal static class DataDirectory
 {
     private const int MaxDecompressedBytes = 64 << 20;
 
+    public static bool IsClosedCleanly(string directory) =>
+        Superblock.FileIn(PhysicalFileSystem.Instance, directory).Read() is { } content
+        && Superblock.Read(content).ClosedInEpoch is not null;
+
     /// <summary>Reads the replica of a partition from its files.</summary>
     /// <exception cref="InvalidDataException">A batch is damaged.</exception>
     public static ReplicaLog Read(ILogFileSystem files, string directory, BrokerId broker, TopicPartition partition)
@@ -41,7 +45,8 @@ internal static class DataDirectory
         return files.DirectoryExists(prefixed) ? prefixed : Path.Combine(directory, partition.ToString());
     }
 
-    private static LogCheckpoint CheckpointOf(ILogFileSystem files, string directory, TopicPartition partition) =>
+    /// <summary>Returns what the superblock records of a partition, or zeros. The broker may be running.</summary>
+    public static LogCheckpoint CheckpointOf(ILogFileSystem files, string directory, TopicPartition partition) =>
         Superblock.FileIn(files, directory).Read() is { } content
             ? Superblock.Read(content).Partitions.GetValueOrDefault(partition)?.Checkpoint ?? default
             : throw new InvalidDataException($"The superblock of {directory} is damaged.");

@@ -2,6 +2,7 @@ using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Producers;
+using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -46,7 +47,7 @@ public sealed class CompactionTests
             compacted.Close(clean: true);
         }
 
-        using var log = _disk.OpenClean(config);
+        using var log = _disk.Open(config);
         log.Commit();
         log.ApplyRetention(TestBatch.Time + Day + 1);
         Assert.Equal(["c"], log.Records().Select(record => record.Key)); // The disk's clock has stamped the last segment.
@@ -236,7 +237,7 @@ public sealed class CompactionTests
     {
         using (var log = Filled(Small, Batch(("a", "1")), Batch(("a", "2")), Batch(("a", "3")))) log.Close(clean: true);
         var config = Small with { MinCompactionLagMs = 1, FileDeleteDelayMs = 0 };
-        using var reopened = _disk.Open(config, CheckpointedOffsets.None with { IsClean = true, HighWatermark = new(3) });
+        using var reopened = _disk.Open(config, new LogCheckpoint { HighWatermark = new(3) });
         _disk.Files.WatchReads(_ =>
         {
             _disk.Files.Watch = null;
@@ -302,7 +303,7 @@ public sealed class CompactionTests
             filled.Close(clean: true);
         }
         _disk.Files.DeleteFile(_disk.PathOf(1));
-        using var log = _disk.OpenClean(Small);
+        using var log = _disk.Open(Small);
         using var empty = log.Read(0, skipsEmpty: true);
         Assert.Equal(0, empty.FirstOffset.Value);
         Assert.Throws<LogStorageException>(() => log.Read(1, skipsEmpty: true));
@@ -363,7 +364,7 @@ public sealed class CompactionTests
             for (var i = 0; i < 40; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
             log.Close(clean: true);
         }
-        using var reopened = _disk.Open(config, CheckpointedOffsets.None with { IsClean = true, HighWatermark = new(40) });
+        using var reopened = _disk.Open(config, new LogCheckpoint { HighWatermark = new(40) });
         _disk.Files.WatchReads(_ =>
         {
             _disk.Files.Watch = null;
@@ -372,7 +373,7 @@ public sealed class CompactionTests
         });
         var found = reopened.OffsetForTimestamp(TestBatch.Time + 15);
         // Of the records with the key, the last one of the closed segments is left.
-        Assert.Equal(reopened.CleanedUpTo + -1, found!.Value.Offset);
+        Assert.Equal(reopened.Compaction.CleanedUpTo + -1, found!.Value.Offset);
     }
 
     /// <summary>Random appends, compactions, truncations and restarts, with tables of keys that are too small.</summary>
@@ -401,14 +402,8 @@ public sealed class CompactionTests
                         model.Compact(log.Compaction.CleanedUpTo, now);
                     break;
                 default:
-                    var checkpoint = CheckpointedOffsets.None with
-                    {
-                        IsClean = random.Next(2) == 0,
-                        CleanedUpTo = log.Compaction.CleanedUpTo,
-                        HighWatermark = log.HighWatermark,
-                    };
-                    log.Close(checkpoint.IsClean);
-                    log = disk.Open(config, checkpoint);
+                    log.Close(clean: random.Next(2) == 0);
+                    log = disk.Open(config, log.Checkpoint);
                     break;
             }
             Assert.Equal(model.Records, log.Records());

@@ -1,5 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Tests.Unit.Journal.Support;
 using FsCheck;
 using FsCheck.Fluent;
@@ -17,13 +18,12 @@ public sealed class ReadingTests
     {
         var question =
             from batches in Gen.Choose(1, 6).ListOf(40)
-            from interval in Gen.Elements(0, 100, 400)
             from segmentBytes in Gen.Elements(600, 5000, 1 << 20)
             from seed in Gen.Choose(0, int.MaxValue)
-            select (batches, interval, segmentBytes, seed);
+            select (batches, segmentBytes, seed);
         Prop.ForAll(question.ToArbitrary(), q =>
         {
-            using var log = new TestDisk().Open(new LogConfig { IndexIntervalBytes = q.interval, SegmentBytes = q.segmentBytes });
+            using var log = new TestDisk().Open(new LogConfig { SegmentBytes = q.segmentBytes });
             foreach (var records in q.batches) log.Append(TestBatch.Of(records, valueBytes: records * 7));
             var model = log.ReadAll().Select(bytes => (Header: TestBatch.Header(bytes), bytes.Length)).ToList();
             var random = new Random(q.seed);
@@ -83,18 +83,18 @@ public sealed class ReadingTests
     [Fact]
     public void With_a_damaged_index_entry_reads_still_find_all_records()
     {
-        var config = new LogConfig { IndexIntervalBytes = 100 };
+        var config = LogConfig.Default;
         var log = _disk.Open(config);
         log.AppendMany(200);
         log.Close(clean: true);
-        var index = _disk.PathOf(0, ".index");
+        var index = _disk.PathOf(0, ".frames");
         var bits = _disk.Files.ReadAll(index).Length * 8;
         var random = new Random(1);
         for (var i = 0; i < 60; i++)
         {
             var bit = random.Next(bits);
             _disk.Files.FlipBit(index, bit);
-            var reopened = _disk.OpenClean(config);
+            var reopened = _disk.Open(config);
             Assert.Equal(200, reopened.LogEndOffset.Value);
             for (var offset = 0; offset < 200; offset += 3)
             {
@@ -107,37 +107,36 @@ public sealed class ReadingTests
     }
 
     [Fact]
-    public void Indexes_that_a_reader_found_damaged_are_rebuilt_at_the_next_maintenance()
+    public void Frames_that_a_reader_found_damaged_are_rebuilt_at_the_next_maintenance()
     {
-        var config = new LogConfig { IndexIntervalBytes = 100, SegmentBytes = 2000 };
+        var config = new LogConfig { SegmentBytes = 2000 };
         var log = _disk.Open(config);
         log.AppendMany(100);
         log.Close(clean: true);
-        var index = _disk.PathOf(0, ".index");
-        var before = _disk.Files.ReadAll(index);
-        _disk.Files.FlipBit(index, 8 * 4 + 31); // The first entry's position.
+        var index = _disk.PathOf(0, ".frames");
+        var before = _disk.Files.ReadAll(index)[Frame.EntryBytes..];
+        _disk.Files.FlipBit(index, 8 * 150); // The first frame.
 
-        using var reopened = _disk.OpenClean(config);
-        var entry = reopened.Segments.All[0].Offsets[0].LastOffset;
-        reopened.Read(entry.Value).Dispose();
-        Assert.True(reopened.Segments.All[0].IndexesAreDamaged);
+        using var reopened = _disk.Open(config);
+        reopened.Read(0).Dispose();
+        Assert.True(reopened.Segments.All[0].Frames.IsDamaged);
         reopened.ApplyRetention(TestBatch.Time);
-        Assert.Equal(before, _disk.Files.ReadAll(index));
-        Assert.False(reopened.Segments.All[0].IndexesAreDamaged);
+        Assert.Equal(before, _disk.Files.ReadAll(index)[Frame.EntryBytes..]);
+        Assert.False(reopened.Segments.All[0].Frames.IsDamaged);
     }
 
     [Fact]
     public void A_read_after_damaged_bytes_fails_and_does_not_skip_batches()
     {
-        var config = new LogConfig { IndexIntervalBytes = 1 << 20, SegmentBytes = 2000, AgesByTimestampOnly = true };
+        var config = new LogConfig { SegmentBytes = 2000, AgesByTimestampOnly = true };
         var log = _disk.Open(config);
         log.AppendMany(100);
         log.Close(clean: true);
         _disk.Files.FlipBit(_disk.PathOf(0), (3 * TestBatch.Of(1).Length + 16) * 8);
 
-        using var reopened = _disk.OpenClean(config);
+        using var reopened = _disk.Open(config);
         Assert.Equal(0, reopened.Read(0).FirstOffset.Value);
-        Assert.Contains("corrupt", Assert.Throws<LogStorageException>(() => reopened.Read(5)).Message, StringComparison.Ordinal);
+        Assert.Contains("corrupt", Assert.Throws<LogStorageException>(() => reopened.Read(3)).Message, StringComparison.Ordinal);
         Assert.Equal(50, reopened.Read(50).FirstOffset.Value);
         // Retention still deletes the segment.
         reopened.HighWatermark = reopened.LogEndOffset;
@@ -148,13 +147,13 @@ public sealed class ReadingTests
     [Fact]
     public void A_reader_can_skip_a_damaged_batch_before_and_after_the_next_maintenance()
     {
-        var config = new LogConfig { IndexIntervalBytes = 0 }; // Each batch but the first one has an entry.
+        var config = LogConfig.Default; // Each batch but the first one has an entry.
         var log = _disk.Open(config);
         log.AppendMany(10);
         log.Close(clean: true);
         _disk.Files.FlipBit(_disk.PathOf(0), (3 * TestBatch.Of(1).Length + 16) * 8);
 
-        using var reopened = _disk.OpenClean(config);
+        using var reopened = _disk.Open(config);
         for (var i = 0; i < 2; i++)
         {
             Assert.Throws<LogStorageException>(() => reopened.Read(3));
@@ -166,9 +165,11 @@ public sealed class ReadingTests
     [Fact]
     public async Task Readers_on_other_threads_find_only_whole_batches_below_the_end()
     {
+        var files = new InMemoryFileSystem(TimeProvider.System);
+        files.CreateDirectory(TestDisk.Folder);
         using var log = PartitionLog.Open(
-            new LogPlace(new InMemoryFileSystem(TimeProvider.System), TestDisk.Folder, TestDisk.Orders, TestDisk.Id),
-            new LogConfig { IndexIntervalBytes = 200, SegmentBytes = 20_000 }, CheckpointedOffsets.None, TestBatch.Time,
+            new LogPlace(files, TestDisk.Folder, TestDisk.Orders, TestDisk.Id),
+            new LogConfig { SegmentBytes = 20_000 }, default, TestBatch.Time,
             NullLogger.Instance);
         using var stop = new CancellationTokenSource();
         var readers = Enumerable.Range(0, 2).Select(seed => Task.Run(() =>
@@ -195,6 +196,6 @@ public sealed class ReadingTests
         for (var i = 0; i < 2000; i++) log.Append(TestBatch.Of(1 + i % 3, timestampMs: TestBatch.Time + log.LogEndOffset.Value));
         await stop.CancelAsync();
         await Task.WhenAll(readers);
-        Assert.DoesNotContain(log.Segments.All, segment => segment.IndexesAreDamaged);
+        Assert.DoesNotContain(log.Segments.All, segment => segment.Frames.IsDamaged);
     }
 }

@@ -16,7 +16,7 @@ public sealed class TimestampTests
     {
         var random = new Random(seed);
         var disk = new TestDisk();
-        var config = new LogConfig { SegmentBytes = 1000, IndexIntervalBytes = random.Next(300) };
+        var config = new LogConfig { SegmentBytes = 1000 };
         var log = disk.Open(config);
         var times = new List<long>();
         for (var i = 0; i < 50; i++)
@@ -28,7 +28,7 @@ public sealed class TimestampTests
         if (random.Next(2) == 0)
         {
             log.Close(clean: true);
-            log = disk.OpenClean(config);
+            log = disk.Open(config);
         }
         log.HighWatermark = log.LogEndOffset;
         log.AdvanceLogStart(new(random.Next(30)), TestBatch.Time);
@@ -83,7 +83,7 @@ public sealed class TimestampTests
         var log = _disk.Open(config);
         for (var i = 0; i < 60; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
         log.Close(clean: true);
-        using var reopened = _disk.OpenClean(config);
+        using var reopened = _disk.Open(config);
         _disk.Files.WatchReads(_ =>
         {
             _disk.Files.Watch = null;
@@ -93,17 +93,17 @@ public sealed class TimestampTests
     }
 
     [Fact]
-    public void With_a_damaged_time_index_all_records_are_found_and_none_is_deleted_early()
+    public void With_damaged_frames_all_records_are_found_and_none_is_deleted_early()
     {
-        var config = new LogConfig { SegmentBytes = 1000, IndexIntervalBytes = 100, RetentionMs = 1000 };
+        var config = new LogConfig { SegmentBytes = 1000, RetentionMs = 1000 };
         var log = _disk.Open(config);
         for (var i = 0; i < 60; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
         log.Close(clean: true);
-        var index = _disk.PathOf(0, ".timeindex");
+        var index = _disk.PathOf(0, ".frames");
         for (var bit = 0; bit < _disk.Files.ReadAll(index).Length * 8; bit += 5)
         {
             _disk.Files.FlipBit(index, bit);
-            using (var reopened = _disk.OpenClean(config))
+            using (var reopened = _disk.Open(config))
             {
                 for (var i = 0; i < 60; i += 4)
                     Assert.Equal(i, reopened.OffsetForTimestamp(TestBatch.Time + i)!.Value.Offset.Value);

@@ -13,7 +13,7 @@ namespace ActorBroker.Tests.Unit.Journal.Transactions;
 
 public sealed class TransactionTests
 {
-    private static readonly LogConfig Small = new() { SegmentBytes = 600, IndexIntervalBytes = 50 };
+    private static readonly LogConfig Small = new() { SegmentBytes = 600 };
 
     /// <summary>A consumer with isolation level read_committed, which skips records as clients do, reads what was committed, whatever
     /// happened to the log.</summary>
@@ -49,10 +49,8 @@ public sealed class TransactionTests
                     if (random.Next(2) == 0) log.Flush();
                     if (random.Next(2) == 0) log.Close(clean: true);
                     else log.Dispose();
-                    var clean = log.IsClosedCleanly;
                     if (random.Next(2) == 0) disk.Files.CutPower(random);
-                    log = disk.Open(Small, new CheckpointedOffsets(
-                        clean, log.RecoveryPoint, log.LogStartOffset, log.HighWatermark));
+                    log = disk.Open(Small, log.Checkpoint);
                     model.Truncate(log.LogEndOffset); // The power cut may have lost unflushed records.
                     break;
             }
