@@ -351,6 +351,7 @@ internal sealed partial class ClusterRun : IDisposable
             if (World.Now < at) continue;
             _startAt.Remove(broker);
             broker.Disk.EndProcess();
+            _oracle.JudgeStart(broker);
             broker.Start();
         }
     }

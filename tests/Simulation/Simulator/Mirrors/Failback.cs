@@ -24,6 +24,8 @@ internal sealed class Failback(ClusterClient cluster, Recorder recorder, bool ma
 
     public async Task RunAsync()
     {
+        // A topic with an open transaction can't be adopted. Fencing the producer aborts it.
+        await cluster.InitProducerAsync(SourceWorkload.Abandoned);
         await cluster.RetryAsync(() => AlterAsync(new(MirrorOperation.Create, Name) { Options = Options }));
         await cluster.RetryAsync(StepAsync);
         Undone = null;
@@ -45,7 +47,9 @@ internal sealed class Failback(ClusterClient cluster, Recorder recorder, bool ma
 
     private async Task ReplaceAsync(string topic, string? problem)
     {
-        if (!mayHaveDiverged) recorder.Violations.Add($"the failback can't adopt {topic}, although nothing was lost: {problem}");
+        // Both clusters have written their own abort markers to the bank.
+        if (!mayHaveDiverged && topic != MirroredTopics.Bank)
+            recorder.Violations.Add($"the failback can't adopt {topic}, although nothing was lost: {problem}");
         var response = await cluster.AskAnyAsync(new DeleteTopicsRequest([new(topic)], Requests.TimeoutMs), DeleteVersion);
         cluster.Say($"operator: {response.Responses[0].ErrorCode} for deleting {topic}: {problem}");
     }

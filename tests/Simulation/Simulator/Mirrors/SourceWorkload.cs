@@ -11,8 +11,10 @@ namespace ActorBroker.Tests.Simulation.Simulator.Mirrors;
 /// <param name="watch">Reports the failure of a client.</param>
 internal sealed class SourceWorkload(ClusterClient cluster, Recorder target, Features features, Action<Task> watch)
 {
+    /// <summary>The transactional ID whose transaction stays open.</summary>
+    public const string Abandoned = "abandoned";
+
     private const string Group = "readers";
-    private const string Abandoned = "abandoned";
     private const short CreateVersion = 5;
     private const short CreatePartitionsVersion = 3;
     private const short DeleteVersion = 2;

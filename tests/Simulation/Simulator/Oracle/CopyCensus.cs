@@ -11,7 +11,7 @@ internal enum CensusCause
     Brokers,
     Damage,
 
-    /// <summary>A power cut has taken records that the configuration allows to be unflushed.</summary>
+    /// <summary>A power cut has taken records that may be unflushed, or that a broker must take for unflushed.</summary>
     LostCache,
 
     /// <summary>A power cut or a reassignment, which must not take the last copy of a committed batch unless damage took others.</summary>

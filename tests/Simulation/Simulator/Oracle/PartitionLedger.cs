@@ -77,13 +77,14 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
 
     public IEnumerable<WrittenBatch> At(Offset baseOffset) => _byOffset.GetValueOrDefault(baseOffset) ?? [];
 
-    public void Write(BrokerId broker, RawBatch written)
+    /// <returns>The batch of which the bytes are a copy, or null if they only fill a gap.</returns>
+    public WrittenBatch? Write(BrokerId broker, RawBatch written)
     {
         var batch = Find(written);
         if (batch is null)
         {
             // An empty batch among the committed ones stands for a gap.
-            if (written.Header.RecordCount == 0 && written.Header.BaseOffset < End) return;
+            if (written.Header.RecordCount == 0 && written.Header.BaseOffset < End) return null;
             batch = new(written);
             _all.Add(batch);
             _others.Add(batch);
@@ -92,6 +93,7 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         }
         batch.Writers[broker] = ++_writes;
         batch.Copies.Accidental.Remove(broker);
+        return batch;
     }
 
     /// <summary>Commits the batches that a leader has written below its high watermark.</summary>

@@ -18,6 +18,7 @@ internal sealed class StorageOracle
     private readonly Features _features;
     private readonly Func<TopicPartition, Offset> _deletedBefore;
     private readonly Dictionary<TopicPartition, (PartitionLedger Ledger, LossJudge Judge)> _partitions = [];
+    private readonly Dictionary<SimulatedBroker, TornTails> _tornTails;
     private readonly List<Leadership> _leaderships = [];
 
     /// <summary>The partitions that have been appended to a file with a bad page since the last <see cref="Observe"/>.</summary>
@@ -34,6 +35,7 @@ internal sealed class StorageOracle
         _brokers = brokers;
         _features = features;
         _deletedBefore = deletedBefore;
+        _tornTails = brokers.ToDictionary(broker => broker, broker => new TornTails(world, broker));
         // While voters change, any one of them may be needed, or be a majority by itself.
         var majority = (brokers.Count / 2) + 1;
         Journal = features.VoterChanges ? new(brokers, brokers.Count, 1) : new(brokers, majority, majority);
@@ -84,6 +86,7 @@ internal sealed class StorageOracle
         var flushed = victim.Disk.FlushedFiles().Where(file => DiskFiles.IsSegment(file.Key))
             .ToLookup(file => DiskFiles.PartitionOf(file.Key), file => file.Value);
         cut();
+        _tornTails[victim].HasRebooted = true;
         foreach (var (ledger, _) in _partitions.Values)
         {
             foreach (var batch in CopyCensus.Stored(ledger, victim).Except(CopyCensus.Stored(ledger, flushed[ledger.Partition])))
@@ -91,6 +94,20 @@ internal sealed class StorageOracle
             if (!_features.Flushes) ledger.Forgetful.Add(victim.Id);
         }
         Census(_features.Flushes ? CensusCause.Routine : CensusCause.LostCache);
+    }
+
+    /// <summary>Finds out what a broker that is about to start can't recover. On Windows, it can't know that it has not rebooted.</summary>
+    public void JudgeStart(SimulatedBroker broker)
+    {
+        var tails = _tornTails[broker];
+        if (!tails.HasRebooted && !_features.Windows) return;
+        tails.HasRebooted = false;
+        foreach (var (ledger, _) in _partitions.Values.Where(each => each.Ledger.Damaged.Contains(broker.Id)))
+        {
+            Census(ledger.Partition, CensusCause.Brokers);
+            tails.Discount(ledger);
+            Census(ledger.Partition, CensusCause.LostCache);
+        }
     }
 
     /// <summary>Returns a data directory that may have lost its identity, because several of its own files are damaged, or null.</summary>
@@ -154,7 +171,8 @@ internal sealed class StorageOracle
     {
         if (DiskFiles.IsInJournal(write.Path)) Journal.Write(broker, write);
         if (DiskFiles.PartitionOf(write.Path) is not { } partition) return;
-        foreach (var batch in FetchJudge.IntactBatchesOf(write.Bytes)) LedgerOf(partition).Write(broker.Id, batch);
+        foreach (var bytes in FetchJudge.IntactBatchesOf(write.Bytes))
+            if (LedgerOf(partition).Write(broker.Id, bytes) is { } batch) _tornTails[broker].Writes(batch);
         if (write.Unreadable is not null) _onBadPages.Add(partition);
     }
 
