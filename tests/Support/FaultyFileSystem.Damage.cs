@@ -80,7 +80,7 @@ internal sealed partial class FaultyFileSystem
     /// <returns>Null if the whole file is readable.</returns>
     public Range? UnreadableRangeOf(string path)
     {
-        lock (_gate) return DurableFileAt(path).Unreadable;
+        lock (_gate) return _durable is null ? null : DurableFileAt(path).Unreadable;
     }
 
     private DurableFile DurableFileAt(string path) => _durableFiles[_disk.Open(path, LogFileMode.OpenExisting)];

@@ -30,11 +30,24 @@ internal sealed partial class ClusterRun
         from replicas in ReplicasOf(topic).GroupBy(replica => replica.Partition)
         let first = replicas.First()
         from replica in replicas.Skip(1)
-        let difference = LosesFinishedMessages(topic) ? QueueDifference(first, replica)
-            : first.Bounds == replica.Bounds ? null
-            : $"they have the offsets {first.Bounds} and {replica.Bounds}"
+        let difference = LosesFinishedMessages(topic) ? QueueDifference(first, replica) : BoundsDifference(first, replica)
         where difference is not null
         select $"{replica.Partition} differs on {first.Broker.Host} and {replica.Broker.Host}: {difference}").FirstOrDefault();
+
+    /// <summary>A leader that is deposed during a deletion may be the only replica that has heard of it. That is harmless if no
+    /// client has had the deletion confirmed, and unavoidable if the other replicas have lost their record of it.</summary>
+    private string? BoundsDifference(Replica one, Replica other)
+    {
+        var mayStartApart = Offset.Max(one.Start, other.Start) <= UnconfirmedDeletionOf(one.Partition)
+            || _oracle.LedgerOf(one.Partition) is { HasLost: true } or { Forgetful.Count: > 0 };
+        return one.End != other.End ? $"they end at {one.End} and at {other.End}"
+            : one.Start != other.Start && !mayStartApart ? $"they start at {one.Start} and at {other.Start}"
+            : null;
+    }
+
+    /// <summary>No client is told when the broker deletes records that it has released after their delay.</summary>
+    private Offset UnconfirmedDeletionOf(TopicPartition partition) =>
+        _oracle.LedgerOf(partition).Cleanup == Cleanup.Anything ? new(long.MaxValue) : _recorder.UnconfirmedDeletionOf(partition);
 
     private bool IsCompacted(TopicImage topic) =>
         Brokers[0].Metadata.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault("cleanup.policy") == "compact";
@@ -195,14 +208,14 @@ internal sealed partial class ClusterRun
     {
         public Offset Start => Broker.Replica(Partition)?.LogStart ?? Offset.None;
 
-        public (Offset Start, Offset End) Bounds => (Start, Offset.Max(Start, Committed().End));
+        public Offset End => Offset.Max(Start, Committed().End);
 
         public CommittedLog Committed() => new(Broker, Partition);
 
         public ReplicaLog Log() => new(
             Broker.Id, Partition, Start, Broker.Replica(Partition)?.HighWatermark ?? Offset.None,
             [
-                .. from batch in Broker.BatchesOf(Partition)
+                .. from batch in LiveSegment.BatchesOf(Broker, Partition)
                    let isControl = batch.Header.Attributes.IsControl
                    from record in WrittenBatch.RecordsOf(batch)
                    where record.Offset >= Start

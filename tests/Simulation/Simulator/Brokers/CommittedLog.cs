@@ -17,7 +17,7 @@ internal sealed class CommittedLog
     /// <exception cref="InvalidDataException">A segment is corrupt.</exception>
     public CommittedLog(SimulatedBroker broker, TopicPartition partition)
     {
-        foreach (var batch in broker.BatchesOf(partition)) Add(batch.Header, batch.Bytes);
+        foreach (var batch in LiveSegment.BatchesOf(broker, partition)) Add(batch.Header, batch.Bytes);
     }
 
     /// <param name="end">Compaction may have removed the batches just before this offset.</param>

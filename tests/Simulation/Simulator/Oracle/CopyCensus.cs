@@ -54,24 +54,25 @@ internal static class CopyCensus
         }
     }
 
-    /// <summary>Two adjacent batches in a file show that the broker has removed those between them, which other replicas can copy.</summary>
-    private static HashSet<WrittenBatch> Held(PartitionLedger ledger, SimulatedBroker broker)
+    /// <summary>Returns the batches of which one segment has a copy. Two adjacent batches also show that the broker has removed those
+    /// between them, and other replicas can copy that gap.</summary>
+    public static HashSet<WrittenBatch> HeldIn(PartitionLedger ledger, SimulatedBroker broker, string path)
     {
         HashSet<WrittenBatch> held = [];
-        foreach (var path in broker.SegmentsOf(ledger.Partition))
+        RawBatch? previous = null;
+        foreach (var stored in RawBatch.AllIn(broker.Disk.FileExists(path) ? broker.Disk.ReadableBytes(path) : []))
         {
-            RawBatch? previous = null;
-            foreach (var stored in RawBatch.AllIn(broker.Disk.ReadableBytes(path)))
-            {
-                if (ledger.Find(stored) is not { } batch || batch.Copies.Accidental.Contains(broker.Id)) continue;
-                held.Add(batch);
-                if (ledger.Cleanup != Cleanup.Nothing && previous?.End == stored.Position)
-                    held.UnionWith(Between(ledger, previous.Header.NextOffset, stored.Header.BaseOffset));
-                previous = stored;
-            }
+            if (ledger.Find(stored) is not { } batch || batch.Copies.Accidental.Contains(broker.Id)) continue;
+            held.Add(batch);
+            if (ledger.Cleanup != Cleanup.Nothing && previous?.End == stored.Position)
+                held.UnionWith(Between(ledger, previous.Header.NextOffset, stored.Header.BaseOffset));
+            previous = stored;
         }
         return held;
     }
+
+    private static HashSet<WrittenBatch> Held(PartitionLedger ledger, SimulatedBroker broker) =>
+        [.. broker.SegmentsOf(ledger.Partition).SelectMany(path => HeldIn(ledger, broker, path))];
 
     private static IEnumerable<WrittenBatch> Between(PartitionLedger ledger, Offset from, Offset to) =>
         from < to ? ledger.Committed.Where(batch => batch.Overlaps(from, to)) : [];

@@ -100,7 +100,8 @@ internal sealed class LossJudge(PartitionLedger ledger)
     /// <summary>A replica that has lost every trace of a batch looks as if it had never received it. If no other eligible replica has a
     /// copy, nothing shows that the batch was committed.</summary>
     private bool IsForgotten(WrittenBatch batch, Epoch election) =>
-        batch.Copies.LostBy.Overlaps(ledger.Forgetful) && !batch.Copies.Holders.Overlaps(_eligibleBefore.GetValueOrDefault(election, []))
+        (batch.Copies.IsUnrecorded || batch.Copies.LostBy.Overlaps(ledger.Forgetful))
+        && !batch.Copies.Holders.Overlaps(_eligibleBefore.GetValueOrDefault(election, []))
         && (batch.Copies.Holders.Count > 0 || batch.Copies.IsDestroyed);
 
     private bool IsUnclean(WrittenBatch batch) => AllowsUncleanElections && batch.CommittedIn < _image?.UncleanEpoch;

@@ -67,7 +67,7 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     /// <summary>The brokers whose files of this partition, or whose data directory, have ever been damaged.</summary>
     public HashSet<BrokerId> Damaged { get; } = [];
 
-    /// <summary>The brokers that may have lost, along with batches, every trace of having written them.</summary>
+    /// <summary>The brokers that have lost their checkpoints, and so may not know of any batch that they have lost.</summary>
     public HashSet<BrokerId> Forgetful { get; } = [];
 
     /// <summary>Returns the written batch of which these bytes are a copy, or null.</summary>

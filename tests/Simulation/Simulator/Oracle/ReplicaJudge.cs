@@ -12,13 +12,11 @@ internal static class ReplicaJudge
     {
         var start = broker.Replica(ledger.Partition)?.LogStart ?? Offset.Zero;
         List<RawBatch> log = [];
-        foreach (var path in broker.SegmentsOf(ledger.Partition))
+        foreach (var (path, batches, defect) in LiveSegment.AllOf(broker, ledger.Partition))
         {
-            if (broker.Disk.UnreadableRangeOf(path) is not null) return $"{path} is unreadable";
-            var bytes = broker.Disk.ReadAll(path);
-            for (var position = 0; position < bytes.Length; position = log[^1].End)
+            if (defect is not null) return defect;
+            foreach (var batch in batches)
             {
-                if (RawBatch.At(bytes, position) is not { } batch) return FormattableString.Invariant($"{path} is corrupt at {position}");
                 if (Objection(ledger, batch, log.LastOrDefault()) is { } objection) return $"{path} has {batch}, {objection}";
                 log.Add(batch);
             }

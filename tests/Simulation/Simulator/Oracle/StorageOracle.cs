@@ -18,7 +18,7 @@ internal sealed class StorageOracle
     private readonly Features _features;
     private readonly Func<TopicPartition, Offset> _deletedBefore;
     private readonly Dictionary<TopicPartition, (PartitionLedger Ledger, LossJudge Judge)> _partitions = [];
-    private readonly Dictionary<SimulatedBroker, TornTails> _tornTails;
+    private readonly Dictionary<SimulatedBroker, RecentWrites> _recentWrites;
     private readonly List<Leadership> _leaderships = [];
 
     /// <summary>The partitions that have been appended to a file with a bad page since the last <see cref="Observe"/>.</summary>
@@ -35,7 +35,7 @@ internal sealed class StorageOracle
         _brokers = brokers;
         _features = features;
         _deletedBefore = deletedBefore;
-        _tornTails = brokers.ToDictionary(broker => broker, broker => new TornTails(world, broker));
+        _recentWrites = brokers.ToDictionary(broker => broker, broker => new RecentWrites(world, broker));
         // While voters change, any one of them may be needed, or be a majority by itself.
         var majority = (brokers.Count / 2) + 1;
         Journal = features.VoterChanges ? new(brokers, brokers.Count, 1) : new(brokers, majority, majority);
@@ -65,17 +65,15 @@ internal sealed class StorageOracle
     public void JudgeDamage(SimulatedBroker victim, DiskEdit edit)
     {
         Census(CensusCause.Brokers);
+        var segments = edit.Paths.Distinct().Where(path => edit.Effect == EditEffect.Corrupts && DiskFiles.IsSegment(path))
+            .ToDictionary(path => path, path => HeldIn(victim, path));
         Journal.JudgeDamage(victim, edit, () => edit.Apply(victim.Disk));
+        // Another file that has the same batches is a leftover of a compaction or a repair.
+        foreach (var batch in segments.SelectMany(before => before.Value.Except(HeldIn(victim, before.Key))).ToList())
+            batch.Copies.Accidental.Add(victim.Id);
         foreach (var path in edit.Paths)
-        {
             if (DiskFiles.PartitionOf(path) is { } partition) Damage(LedgerOf(partition), victim, edit, path);
-            else if (edit.Effect == EditEffect.Corrupts && victim.Folders.Contains(Path.GetDirectoryName(path) ?? ""))
-                _directoryFiles.Add((victim, path));
-        }
-        if (edit.Paths.Any(path => victim.Folders.Contains(path) || _directoryFiles.Contains((victim, path))))
-            foreach (var partition in PartitionsOf(Metadata)) LedgerOf(partition).Damaged.Add(victim.Id);
-        if (edit.Effect != EditEffect.Corrupts)
-            _directoryFiles.RemoveWhere(file => file.Broker == victim && DiskFiles.IsUnder(edit.Paths[0], file.Path));
+        DamageDirectory(victim, edit);
         Census(CensusCause.Damage);
     }
 
@@ -86,12 +84,12 @@ internal sealed class StorageOracle
         var flushed = victim.Disk.FlushedFiles().Where(file => DiskFiles.IsSegment(file.Key))
             .ToLookup(file => DiskFiles.PartitionOf(file.Key), file => file.Value);
         cut();
-        _tornTails[victim].HasRebooted = true;
+        _recentWrites[victim].HasRebooted = true;
         foreach (var (ledger, _) in _partitions.Values)
         {
             foreach (var batch in CopyCensus.Stored(ledger, victim).Except(CopyCensus.Stored(ledger, flushed[ledger.Partition])))
                 batch.Copies.Accidental.Add(victim.Id);
-            if (!_features.Flushes) ledger.Forgetful.Add(victim.Id);
+            if (!_features.Flushes) _recentWrites[victim].Forget(ledger);
         }
         Census(_features.Flushes ? CensusCause.Routine : CensusCause.LostCache);
     }
@@ -99,13 +97,12 @@ internal sealed class StorageOracle
     /// <summary>Finds out what a broker that is about to start can't recover. On Windows, it can't know that it has not rebooted.</summary>
     public void JudgeStart(SimulatedBroker broker)
     {
-        var tails = _tornTails[broker];
-        if (!tails.HasRebooted && !_features.Windows) return;
-        tails.HasRebooted = false;
+        var recent = _recentWrites[broker];
+        if (!recent.HasRebooted && !_features.Windows) return;
         foreach (var (ledger, _) in _partitions.Values.Where(each => each.Ledger.Damaged.Contains(broker.Id)))
         {
             Census(ledger.Partition, CensusCause.Brokers);
-            tails.Discount(ledger);
+            recent.DiscountTornTail(ledger);
             Census(ledger.Partition, CensusCause.LostCache);
         }
     }
@@ -143,7 +140,7 @@ internal sealed class StorageOracle
     public void Observe()
     {
         for (var i = 0; i < _brokers.Count; i++)
-            if (_brokers[i] is { Node.IsMute: false, Replicas.Metadata.Current: var image } && image.Version > Metadata.Version)
+            if (_brokers[i] is { Node.IsMute: false, Replicas.Metadata.Newest: var image } && image.Version > Metadata.Version)
                 Change(image);
         for (var i = 0; i < _leaderships.Count; i++)
             if (!Follow(_leaderships[i])) _leaderships.RemoveAt(i--);
@@ -172,7 +169,7 @@ internal sealed class StorageOracle
         if (DiskFiles.IsInJournal(write.Path)) Journal.Write(broker, write);
         if (DiskFiles.PartitionOf(write.Path) is not { } partition) return;
         foreach (var bytes in FetchJudge.IntactBatchesOf(write.Bytes))
-            if (LedgerOf(partition).Write(broker.Id, bytes) is { } batch) _tornTails[broker].Writes(batch);
+            if (LedgerOf(partition).Write(broker.Id, bytes) is { } batch) _recentWrites[broker].Writes(batch);
         if (write.Unreadable is not null) _onBadPages.Add(partition);
     }
 
@@ -180,15 +177,32 @@ internal sealed class StorageOracle
     {
         ledger.Damaged.Add(victim.Id);
         ledger.HasDamagedCache |= victim.IsRunning && DiskFiles.IsSegment(path);
-        var losesTraces = edit.Effect switch
-        {
-            EditEffect.RollsBack => true,
-            EditEffect.Corrupts => !DiskFiles.IsSegment(path) || !_features.Flushes,
-            _ => false,
-        };
-        if (losesTraces) ledger.Forgetful.Add(victim.Id);
+        if (!DiskFiles.IsSegment(path) || !_features.Flushes) _recentWrites[victim].Forget(ledger);
         foreach (var batch in CopyCensus.Stored(ledger, [edit.Misplaced])) batch.Copies.Accidental.Add(victim.Id);
     }
+
+    /// <summary>Notes damage to a whole data directory, or to the files that are directly in it.</summary>
+    private void DamageDirectory(SimulatedBroker victim, DiskEdit edit)
+    {
+        if (edit.Effect == EditEffect.Corrupts)
+        {
+            var paths = edit.Paths.Where(path => victim.Folders.Contains(Path.GetDirectoryName(path) ?? "")).ToList();
+            if (paths.Count == 0) return;
+            _directoryFiles.UnionWith(paths.Select(path => (victim, path)));
+        }
+        else if (!victim.Folders.Contains(edit.Paths[0])) return;
+        else _directoryFiles.RemoveWhere(file => file.Broker == victim && DiskFiles.IsUnder(edit.Paths[0], file.Path));
+
+        var hasLostCheckpoints = edit.Effect == EditEffect.RollsBack || AnonymousDirectoryOf(victim) is not null;
+        foreach (var ledger in PartitionsOf(Metadata).Select(LedgerOf))
+        {
+            ledger.Damaged.Add(victim.Id);
+            if (hasLostCheckpoints) ledger.Forgetful.Add(victim.Id);
+        }
+    }
+
+    private HashSet<WrittenBatch> HeldIn(SimulatedBroker broker, string path) =>
+        DiskFiles.PartitionOf(path) is { } partition ? CopyCensus.HeldIn(LedgerOf(partition), broker, path) : [];
 
     private void Census(CensusCause cause)
     {

@@ -94,6 +94,9 @@ internal sealed class BatchCopies
     /// <summary>True if damage has ever taken a copy. A power cut is not damage.</summary>
     public bool WasDamaged { get; set; }
 
+    /// <summary>True if a fault has erased a replica's only record of having stored the batch, before a checkpoint included it.</summary>
+    public bool IsUnrecorded { get; set; }
+
     /// <summary>True if there is no holder, and a fault has taken the last copy. It is false if a broker has deleted that copy.</summary>
     public bool IsDestroyed { get; set; }
 

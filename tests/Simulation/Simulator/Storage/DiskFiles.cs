@@ -39,19 +39,6 @@ internal static class DiskFiles
     public static List<string> SegmentsOf(this SimulatedBroker broker, TopicPartition partition) =>
         [.. broker.PartitionFolders()[partition].SelectMany(broker.Disk.FilesIn).Where(IsSegment)];
 
-    /// <summary>Returns the batches of a replica whose segments are intact.</summary>
-    /// <exception cref="InvalidDataException">A segment is corrupt.</exception>
-    public static IEnumerable<RawBatch> BatchesOf(this SimulatedBroker broker, TopicPartition partition)
-    {
-        foreach (var path in broker.SegmentsOf(partition))
-        {
-            var bytes = broker.Disk.ReadAll(path);
-            var batches = RawBatch.AllIn(bytes);
-            if (batches.Sum(batch => batch.Bytes.Length) < bytes.Length) throw new InvalidDataException($"{path} is corrupt.");
-            foreach (var batch in batches) yield return batch;
-        }
-    }
-
     /// <summary>Returns the paths of the files in a folder, without those of its subfolders, in ordinal order.</summary>
     public static IEnumerable<string> FilesIn(this FaultyFileSystem disk, string folder) => disk.DirectoryExists(folder)
         ? disk.List(folder).Where(entry => !entry.IsDirectory).Select(entry => Path.Combine(folder, entry.Name))

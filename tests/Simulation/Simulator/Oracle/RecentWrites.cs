@@ -4,9 +4,9 @@ using ActorBroker.Tests.Simulation.Simulator.World;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Oracle;
 
-/// <summary>Finds the damage that one broker can't tell from a torn write. A broker records durably how far its logs are flushed only every
-/// few seconds. After a reboot, a corrupt batch of those seconds looks torn, and the batches after it look unflushed.</summary>
-internal sealed class TornTails(SimulatedWorld world, SimulatedBroker broker)
+/// <summary>Knows which batches a broker has written since its last certain checkpoint. Until a checkpoint, only the partition's own files
+/// show that a batch exists. And after a reboot, such a batch looks torn if it is corrupt, and those after it look unflushed.</summary>
+internal sealed class RecentWrites(SimulatedWorld world, SimulatedBroker broker)
 {
     /// <summary>Two intervals of the broker's checkpoints.</summary>
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
@@ -20,24 +20,31 @@ internal sealed class TornTails(SimulatedWorld world, SimulatedBroker broker)
     private TimeSpan _busy;
     private TimeSpan _lastWrite;
 
-    /// <summary>True if the machine has lost power since the broker last started.</summary>
+    /// <summary>True if the machine has lost power since the broker last wrote a batch. A process may end before it opens its logs.</summary>
     public bool HasRebooted { get; set; }
 
     public void Writes(WrittenBatch batch)
     {
         if (!broker.HasFullDisk && !broker.HasFailedDisk && !broker.HasSlowDisk)
             _busy += world.Now - _lastWrite < LongestGap ? world.Now - _lastWrite : LongestGap;
+        HasRebooted = false;
         _lastWrite = world.Now;
         _writtenAt[batch] = _busy;
     }
 
+    /// <summary>Notes that the partition's files may no longer show the recent batches.</summary>
+    public void Forget(PartitionLedger ledger)
+    {
+        foreach (var batch in ledger.All.Where(IsRecent)) batch.Copies.IsUnrecorded = true;
+    }
+
     /// <summary>Stops counting the broker's copies after its first recent batch that is damaged.</summary>
-    public void Discount(PartitionLedger ledger)
+    public void DiscountTornTail(PartitionLedger ledger)
     {
         var torn = ledger.All.Where(batch => batch.Copies.WasDamaged && batch.Copies.LostBy.Contains(broker.Id) && IsRecent(batch))
             .MinBy(batch => batch.Header.BaseOffset.Value);
         if (torn is null) return;
-        ledger.Forgetful.Add(broker.Id);
+        Forget(ledger);
         foreach (var batch in ledger.All.Where(batch => batch.Overlaps(torn.Header.NextOffset, new Offset(long.MaxValue))))
             if (batch.Copies.Holders.Contains(broker.Id)) batch.Copies.Accidental.Add(broker.Id);
     }
