@@ -39,7 +39,8 @@ internal sealed partial class ClusterRun
             case FaultKind.BlockedFetches:
                 network.BlockPort(fault.Hosts[0], fault.Others[0], SimulatedListeners.Port);
                 World.Schedule(
-                    TimeSpan.FromSeconds(fault.Seconds), () => network.UnblockPort(fault.Hosts[0], fault.Others[0], SimulatedListeners.Port));
+                    TimeSpan.FromSeconds(fault.Seconds),
+                    () => network.UnblockPort(fault.Hosts[0], fault.Others[0], SimulatedListeners.Port));
                 break;
             case FaultKind.PowerLoss:
                 LosePower([.. fault.Hosts.Select(BrokerOf)], fault.Seconds);

@@ -73,11 +73,12 @@ internal sealed class Scanner(ClusterClient cluster, Recorder recorder, StorageO
     private async Task<Offset?> FetchAsync(TopicPartition partition, BrokerId broker, Offset from, IsolationLevel isolation, int maxBytes)
     {
         using var link = await cluster.ConnectAsync(broker);
+        var wanted = new FetchRequest.Partition { Index = partition.Partition, FetchOffset = from, PartitionMaxBytes = maxBytes };
         var request = new FetchRequest
         {
             MaxBytes = maxBytes,
             IsolationLevel = isolation,
-            Topics = [new(partition.Topic, default, [new() { Index = partition.Partition, FetchOffset = from, PartitionMaxBytes = maxBytes }])],
+            Topics = [new(partition.Topic, default, [wanted])],
         };
         var response = await link.AskAsync(request, FetchVersion, ClusterClient.Timeout);
         if (response.ErrorCode != ErrorCode.None) return null;

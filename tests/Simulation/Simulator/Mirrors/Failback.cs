@@ -38,7 +38,8 @@ internal sealed class Failback(ClusterClient cluster, Recorder recorder, bool ma
         var problems = mirror.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Problem).OfType<string>();
         Undone = $"the mirror is {mirror.State}: {mirror.Sync?.PromotionBlocker} {string.Join(' ', problems)}";
         foreach (var topic in mirror.Topics.Where(topic => topic.Phase is MirrorPhase.Adopting))
-            if (Array.Find(topic.Partitions, partition => partition.NeedsOperator) is { } stuck) await ReplaceAsync(topic.Name, stuck.Problem);
+            if (Array.Find(topic.Partitions, partition => partition.NeedsOperator) is { } stuck)
+                await ReplaceAsync(topic.Name, stuck.Problem);
         if (mirror.Topics.Length < MirroredTopics.Names.Length) return false;
         if (mirror.State is MirrorState.Running && mirror.Topics.All(topic => topic.Phase is MirrorPhase.Mirroring))
             await AlterAsync(new(MirrorOperation.Promote, Name));

@@ -72,8 +72,8 @@ internal sealed class MirrorRun : IDisposable
         from partition in MirroredTopics.Partitions
         // The former source keeps records that are only a gap on the target.
         where !_recorder.HasLost(partition.Topic)
-        let log = new PromotedLog(_broker.LogOf(partition), targetLogOf(partition), _recorder.DeletedBefore(partition), IsCompacted(partition))
-        let difference = log.Difference()
+        let start = _recorder.DeletedBefore(partition)
+        let difference = new PromotedLog(_broker.LogOf(partition), targetLogOf(partition), start, IsCompacted(partition)).Difference()
         where difference is not null
         select $"after the failback, {partition} differs from the promoted cluster: {difference}").FirstOrDefault();
 

@@ -75,8 +75,8 @@ internal sealed class FetchJudge(PartitionLedger ledger)
     private string? JudgeRest(ReadOnlySpan<byte> rest)
     {
         if (!RecordBatchHeader.TryRead(rest, out var header)) return null;
-        var isGenuine = ledger.At(header.BaseOffset).Any(batch =>
-            batch.State != BatchState.Uncommitted && (ledger.Cleanup == Cleanup.Nothing ? batch.Header == header : batch.HasIdentityOf(header)));
+        var isGenuine = ledger.At(header.BaseOffset).Any(batch => batch.State != BatchState.Uncommitted
+            && (ledger.Cleanup == Cleanup.Nothing ? batch.Header == header : batch.HasIdentityOf(header)));
         if (!isGenuine) return $"a corrupt header: {header}";
         return header.TotalBytes > rest.Length || ledger.HasDamagedCache ? null : $"a corrupt batch at offset {header.BaseOffset}";
     }

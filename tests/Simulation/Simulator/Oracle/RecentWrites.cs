@@ -20,7 +20,8 @@ internal sealed class RecentWrites(SimulatedWorld world, SimulatedBroker broker)
     private TimeSpan _busy;
     private TimeSpan _lastWrite;
 
-    /// <summary>True if the machine has lost power since the broker last wrote a batch. A process may end before it opens its logs.</summary>
+    /// <summary>True if the machine has lost power since the broker last wrote a batch. A process may end before it opens its
+    /// logs.</summary>
     public bool HasRebooted { get; set; }
 
     public void Writes(WrittenBatch batch)

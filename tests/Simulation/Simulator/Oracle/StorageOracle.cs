@@ -252,7 +252,8 @@ internal sealed class StorageOracle
         if (replica.HighWatermark != leadership.HighWatermark)
         {
             leadership.HighWatermark = replica.HighWatermark;
-            ledger.Commit(leadership.Broker.Id, leadership.Epoch, replica.HighWatermark, () => CopyCensus.Stored(ledger, leadership.Broker));
+            var leader = leadership.Broker;
+            ledger.Commit(leader.Id, leadership.Epoch, replica.HighWatermark, () => CopyCensus.Stored(ledger, leader));
         }
         return leadership.Node.State != NodeState.Ended;
     }

@@ -21,8 +21,8 @@ internal sealed record LiveSegment(string Path, List<RawBatch> Batches, string? 
     }
 
     /// <exception cref="InvalidDataException">A segment is corrupt.</exception>
-    public static IEnumerable<RawBatch> BatchesOf(SimulatedBroker broker, TopicPartition partition) =>
-        AllOf(broker, partition).SelectMany(segment => segment.Defect is { } defect ? throw new InvalidDataException(defect) : segment.Batches);
+    public static IEnumerable<RawBatch> BatchesOf(SimulatedBroker broker, TopicPartition partition) => AllOf(broker, partition)
+        .SelectMany(segment => segment.Defect is { } defect ? throw new InvalidDataException(defect) : segment.Batches);
 
     private static string[] PartsOf(string path) => System.IO.Path.GetFileName(path).Split('.');
 
