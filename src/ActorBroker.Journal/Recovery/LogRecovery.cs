@@ -11,15 +11,15 @@ namespace ActorBroker.Journal.Recovery;
 
 /// <summary>Compares a log's files with what was recorded about them. It works the same after a clean stop and after a crash.</summary>
 /// <remarks>
-/// The durable end is the highest offset that the superblock, the manifest or the flushed mark records as flushed or committed. If
+/// The durable end is the highest offset that the superblock, the manifest or the mark has as flushed, or the superblock as committed. If
 /// the machine has not restarted, nothing but the last write can be torn, so every batch that an intact one follows is before that end.
 /// <code>
-/// frame    batch     place                                            action
-/// intact   matches   anywhere                                         keep
-/// lost     verifies  anywhere                                         keep, and write the frame again
-/// any      bad       before the durable end, and the log goes on      keep the offsets as corrupt, for a repair
-/// any      bad       before the durable end, and nothing intact after truncate, and report the lost tail
-/// any      bad       after the durable end                            truncate: the write was torn
+/// frame    batch     place                                    action
+/// intact   matches   anywhere                                 keep
+/// lost     verifies  anywhere                                 keep, and write the frame again
+/// any      bad       before the durable end                   keep the offsets as corrupt, for a repair
+/// any      missing   before the durable end, at the very end  truncate, and report the lost tail
+/// any      bad       after the durable end                    truncate: the write was torn
 /// </code>
 /// Only the batches from the flushed end on are read. Readers and the scrubber apply the first three rows to the others.
 /// </remarks>
@@ -117,11 +117,14 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
     /// <summary>Combines the three records of the log's offsets. A record from before the manifest's last truncation is void.</summary>
     private LogCheckpoint Evidence(Manifest? manifest)
     {
-        LogCheckpoint[] all = [manifest?.Checkpoint ?? default, checkpoint, new(_mark?.Truncations ?? 0, _mark?.End ?? default, default, default, default)];
+        var mark = _mark.GetValueOrDefault();
+        LogCheckpoint[] all = [manifest?.Checkpoint ?? default, checkpoint, new() { Truncations = mark.Truncations, Flushed = mark.End }];
         var newest = all.Max(each => each.Truncations);
         var valid = Array.FindAll(all, each => each.Truncations >= (manifest?.Checkpoint.Truncations ?? newest));
         // With no record of the start, only the first segment shows it.
-        var start = manifest is null && checkpoint == default && _segments is [var first, ..] ? first.BaseOffset : Highest(each => each.LogStart);
+        var start = manifest is null && checkpoint == default && _segments is [var first, ..]
+            ? first.BaseOffset
+            : Highest(each => each.LogStart);
         return new(newest, Highest(each => each.Flushed), Highest(each => each.HighWatermark), start, Highest(each => each.RemovedBelow));
 
         Offset Highest(Func<LogCheckpoint, Offset> offset) => valid.Max(offset);
@@ -138,9 +141,11 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             ReadEpochs(segment);
             if (logBytes > segment.SizeBytes) FrameRest(segment, nextBase);
             segment.Resume();
-            if (nextBase is { } next && next - segment.EndOffset <= LargestMissingRange) InsertMissing(index + 1, new(segment.EndOffset, next));
+            if (nextBase is { } next && next - segment.EndOffset <= LargestMissingRange)
+                InsertMissing(index + 1, new(segment.EndOffset, next));
         }
-        else if (segment.Frames.View.Count > 1 && _folder.BytesOf(segment.Id, SegmentName.Frames) < FrameFile.BytesOf(segment.Frames.View.Count))
+        else if (segment.Frames.View.Count > 1
+            && _folder.BytesOf(segment.Id, SegmentName.Frames) < FrameFile.BytesOf(segment.Frames.View.Count))
             segment.Frames.IsDamaged = true;
         if (nextBase is not null && logBytes < segment.SizeBytes)
         {
@@ -229,7 +234,19 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         if (!corrupt.IsEmpty && IsDurable(corrupt)) _damage.MarkStale(segment.BaseOffset);
     }
 
-    private bool IsDurable(OffsetRange corrupt) => corrupt.To <= DurableEnd || _isSameBoot;
+    /// <summary>With <c>write.caching</c>, a segment is unflushed for days, but what the superblock has as committed is seconds old.</summary>
+    private bool IsDurable(OffsetRange corrupt) =>
+        _isSameBoot || corrupt.To <= Offset.Max(_known.Flushed, Offset.Min(checkpoint.HighWatermark, _known.HighWatermark));
+
+    /// <summary>Tells offsets to repair from those at which the log ends.</summary>
+    /// <param name="isFollowed">True if an intact batch follows them in their segment.</param>
+    private bool IsCorruption(LogSegment segment, OffsetRange bad, bool isFollowed)
+    {
+        if (isFollowed) return IsDurable(bad);
+        var isShort = _folder.BytesOf(segment.Id, SegmentName.Log) < segment.SizeBytes;
+        if (segment == _segments[^1]) return !isShort && bad.To <= _known.Flushed;
+        return isShort ? _isSameBoot || bad.To <= _known.Flushed : IsDurable(bad);
+    }
 
     /// <summary>Returns the offset after the last batch to keep.</summary>
     private Offset FindEnd()
@@ -251,7 +268,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             for (var isFound = true; isFound;)
             {
                 isFound = walk.MoveNext();
-                if (!walk.Gap.IsEmpty && (!IsDurable(walk.Gap) || (!isFound && segment == _segments[^1])))
+                if (!walk.Gap.IsEmpty && !IsCorruption(segment, walk.Gap, isFollowed: isFound))
                 {
                     RejectUnreadable(segment, walk);
                     return end;
