@@ -138,6 +138,7 @@ internal readonly record struct OffsetToCommit(TopicPartition Partition, Offset 
 
 /// <summary>At some moment after a loss, a log ended at <paramref name="End"/>. A higher offset that had been committed by then refers to
 /// lost records.</summary>
+/// <param name="LeaderEpoch">The epoch of the reporting leader. No record of that epoch or a later one is among the lost ones.</param>
 /// <param name="AgeMs">How long ago that moment was. A duration doesn't depend on the clocks of two brokers.</param>
 /// <param name="ResumeAt">The offset of the first record that was written after the loss.</param>
-internal readonly record struct LogEndAfterLoss(TopicIdPartition Log, Offset End, long AgeMs, Offset ResumeAt);
+internal readonly record struct LogEndAfterLoss(TopicIdPartition Log, Epoch LeaderEpoch, Offset End, long AgeMs, Offset ResumeAt);

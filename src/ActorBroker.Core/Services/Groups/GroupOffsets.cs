@@ -135,8 +135,9 @@ internal sealed class GroupOffsets(GroupContext context)
         foreach (var each in rewound) _appending[each.Partition] = 1;
         context.Append([.. rewound], error => Appended(rewound, error, transaction: null));
 
-        bool IsLost(CommittedOffset offset, LogEndAfterLoss end) =>
-            offset.Offset > end.End && offset.CommittedAt < context.Now - TimeSpan.FromMilliseconds(end.AgeMs);
+        // The time decides only if the epoch can't, because this broker's clock may have been set since the commit.
+        bool IsLost(CommittedOffset offset, LogEndAfterLoss end) => offset.Offset > end.End && offset.LeaderEpoch < end.LeaderEpoch
+            && offset.CommittedAt < context.Now - TimeSpan.FromMilliseconds(end.AgeMs);
     }
 
     /// <summary>Returns the partitions whose offsets have expired: for <c>offsets.retention.minutes</c>, the group has had no members and

@@ -116,9 +116,9 @@ internal sealed class LogReporter : ReceiveActor, IWithTimers
         var resumeAt = loss.From.IsNone ? led.LogEnd : Offset.Min(loss.From, led.LogEnd);
         return
         [
-            new(log, led.LogEnd, (long)(Now - led.At).TotalMilliseconds, resumeAt),
+            new(log, led.Epoch, led.LogEnd, (long)(Now - led.At).TotalMilliseconds, resumeAt),
             // A consumer that has not noticed the loss may have committed its old position since.
-            new(log, Offset.Max(led.LogEnd, replica.HighWatermark), (long)DeliveryTime.TotalMilliseconds, resumeAt),
+            new(log, led.Epoch, Offset.Max(led.LogEnd, replica.HighWatermark), (long)DeliveryTime.TotalMilliseconds, resumeAt),
         ];
     }
 

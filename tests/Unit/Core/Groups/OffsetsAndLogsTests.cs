@@ -61,9 +61,21 @@ public sealed class OffsetsAndLogsTests
         Assert.Equal(70, _bench.Offset());
     }
 
+    [Theory]
+    [InlineData(6, 20)]
+    [InlineData(7, 70)]
+    public void An_offset_from_the_new_leaders_epoch_is_not_rewound_after_the_clock_jumps(int committedEpoch, long offset)
+    {
+        OffsetToCommit commit = new(new("t", 0), new(70), new(committedEpoch), Metadata: null);
+        _bench.Send(new GroupInput.CommitOffsets(new(1000), "", null, -1, null, [commit]));
+        _bench.Pass(TimeSpan.FromHours(8));
+        Report(end: 20, ageMs: 11_000);
+        Assert.Equal(offset, _bench.Offset());
+    }
+
     private void Report(long end, long ageMs)
     {
-        LogEndAfterLoss[] ends = [new(Log, new(end), ageMs, ResumeAt: new(20))];
+        LogEndAfterLoss[] ends = [new(Log, new Epoch(7), new(end), ageMs, ResumeAt: new(20))];
         _bench.Send(new GroupInput.RecordsLost(ends.ToLookup(each => each.Log)));
     }
 }
