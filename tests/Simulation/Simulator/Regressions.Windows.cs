@@ -35,7 +35,6 @@ internal static partial class Regressions
         var paths = BackupTool.FilesOf(broker).ToList();
         Assert.NotEmpty(paths);
         // The simulated disk doesn't list these files while the broker runs.
-        paths.Add(Path.Combine(SimulatedBroker.DataFolder, ".kafka_cleanshutdown"));
         paths.Add(Path.Combine(SimulatedBroker.DataFolder, ".lock"));
         paths.Add(Path.Combine(SimulatedBroker.DataFolder, "__cluster_metadata", "quorum", ".lock"));
         foreach (var path in paths)

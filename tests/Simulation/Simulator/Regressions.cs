@@ -1,4 +1,4 @@
-using System.Text;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
@@ -27,8 +27,7 @@ internal static partial class Regressions
         Assert.True(run.World.RunUntil(() => EpochAt(watcher, broker.Id) == 2, Limit));
         Assert.Null(broker.Broker);
         Stop();
-        var mark = Encoding.UTF8.GetString(broker.Disk.ReadAll(Path.Combine(SimulatedBroker.DataFolder, ".kafka_cleanshutdown")));
-        Assert.Contains("\"brokerEpoch\":2", mark, StringComparison.Ordinal);
+        Assert.Equal(2, Superblock.Read(Superblock.FileIn(broker.Disk, SimulatedBroker.DataFolder).Read()).ClosedInEpoch);
 
         void Stop()
         {
@@ -122,8 +121,8 @@ internal static partial class Regressions
         {
             var topic = FormattableString.Invariant($"paused{steps}");
             var client = world.StartProcess(topic, node => _ = CreateAsync(new ClusterClient(node, [broker.Host]), topic));
-            Assert.True(world.RunUntil(() => broker.Disk.DirectoryExists(Path.Combine(SimulatedBroker.DataFolder, $"{topic}-0")), Limit));
-            var pauseAt = world.Steps + (steps % 2);
+            Assert.True(world.RunUntil(() => broker.Replicas?.Metadata.Newest.Topic(topic) is not null, Limit));
+            var pauseAt = world.Steps + steps;
             world.RunUntil(() => world.Steps >= pauseAt, Limit);
             world.Pause(broker.Node!);
             world.RunFor(TimeSpan.FromSeconds(6));
