@@ -28,6 +28,14 @@ internal sealed partial class ClusterRun
             var number = i;
             World.StartProcess(ClientHosts[i], node => _ = RunAsync(new ClusterClient(node, Hosts), number));
         }
+        World.StartProcess("operator", node =>
+        {
+            var client = new ClusterClient(node, Hosts);
+            _operator = new(client, _recorder, _oracle) { ForcesElections = _features.UncleanElections == UncleanElections.ByOperator };
+            _scanner = new(client, _recorder, _oracle);
+            Watch(_operator.RunAsync());
+            Watch(_scanner.RunAsync());
+        });
     }
 
     /// <summary>Each process has a producer for each partition. The first also creates the topic, the second has the
@@ -37,12 +45,13 @@ internal sealed partial class ClusterRun
         try
         {
             if (number == 0) await CreateTopicAsync(client, ProbeTopic, BrokerCount);
-            if (number == 0) await CreateTopicAsync(client, Topic, Partitions);
+            if (number == 0) await CreateTopicAsync(client, Topic, Partitions, [.. MainTopicConfigs()]);
             for (var i = number; i < _features.Members; i += ClientHosts.Length) StartMember(client, i);
             var partitions = Enumerable.Range(0, Partitions).Select(i => new TopicPartition(Topic, i)).ToArray();
             foreach (var partition in partitions) StartProducer(client, number, partition);
             if (number == 1) _mirror?.StartTarget(client);
             if (number == 0 && _backup is not null) Watch(_backup.OperateAsync(client));
+            if (_features.Registry) StartRegistrar(client, number);
             if (_features.Delays)
             {
                 await CreateTopicAsync(client, DelayedTopic, 1, ("delivery.delay.ms", "2000"));
@@ -75,6 +84,18 @@ internal sealed partial class ClusterRun
         {
             _recorder.Violations.Add($"a client failed: {e}");
         }
+    }
+
+    private IEnumerable<(string Key, string Value)> MainTopicConfigs()
+    {
+        if (_features.UncleanElections != UncleanElections.None) yield return ("min.insync.replicas", "1");
+        if (_features.UncleanElections == UncleanElections.ByConfig) yield return ("unclean.leader.election.enable", "true");
+    }
+
+    private void StartRegistrar(ClusterClient client, int number)
+    {
+        _registrars.Add(new(client, _recorder, _schemas, string.Create(CultureInfo.InvariantCulture, $"registrar{number}")));
+        Watch(_registrars[^1].RunAsync());
     }
 
     private void StartConsumer(ClusterClient client, string group, TopicPartition partition, string? rack)
@@ -171,6 +192,7 @@ internal sealed partial class ClusterRun
         if (_features.Exchanges) others.AddRange([ExchangeTopic, BoundTopics[0]]);
         if (_features.Sinks) others.Add(ArchivedTopic);
         if (_features.Amqp) others.AddRange([AmqpClient.Work, AmqpClient.Copy]);
+        if (_features.Registry) others.Add(Registrar.Topic);
         if (_features.Mirror) others.AddRange(MirroredTopics.Names);
         var view = new AdministratorView(ConsumedByAll, MadePartition, others)
         {

@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Tests.Simulation.Simulator;
 
 /// <summary>The optional parts of a run. The seed switches each part on or off by itself, so that all combinations occur.</summary>
-/// <param name="Flushes">Brokers flush before they acknowledge, as by default, so all may lose power together.</param>
+/// <param name="Flushes">Brokers flush before they acknowledge, as by default.</param>
 /// <param name="Members">The number of consumers that join and leave a group.</param>
 /// <param name="Administrator">An administrator changes topics and configs, and reassigns partitions.</param>
 /// <param name="Disks">The number of disks of each broker. With two, disks also fail, fill up and are replaced.</param>
@@ -48,8 +48,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>The controller moves replicas by itself, also away from a broker that is down for a few seconds.</summary>
     public bool Balancing { get; init; }
 
-    /// <summary>An administrator removes and adds voters. Only in runs with one disk, because two voters don't survive the loss
-    /// of one.</summary>
+    /// <summary>An administrator removes and adds voters.</summary>
     public bool VoterChanges { get; init; }
 
     /// <summary>Each topic gets its own codec, flushes, timestamps and segment size, or the broker's.</summary>
@@ -58,12 +57,14 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>Disks lose, corrupt and roll back files without reporting an error, or hang.</summary>
     public bool LyingDisks { get; init; }
 
+    /// <summary>The main topic commits records with one in-sync replica, and leaders are elected that may lack them.</summary>
+    public UncleanElections UncleanElections { get; init; }
+
     /// <summary>One broker's clock is off by days, and producers also send to a topic with a finite retention. Not in runs with delays or
     /// AMQP, whose records would be due days after the end of the run.</summary>
     public bool WrongClock { get; init; }
 
-    /// <summary>File systems follow the rules of Windows, and a backup tool keeps files open. Not in runs with lying disks, whose checks
-    /// rely on a boot ID and on equal directory names on all brokers.</summary>
+    /// <summary>File systems follow the rules of Windows, and a backup tool keeps files open.</summary>
     public bool Windows { get; init; }
 
     /// <summary>The cluster mirrors the topics of a second cluster, and the mirror is promoted.</summary>
@@ -71,6 +72,12 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
 
     /// <summary>The <see cref="Mirror"/> is promoted by force, usually while its source is still being written to.</summary>
     public bool ForcedPromotion { get; init; }
+
+    /// <summary>At the end, the source of the <see cref="Mirror"/> mirrors the promoted topics back, and is promoted in turn.</summary>
+    public bool Failback { get; init; }
+
+    /// <summary>Each broker has a schema registry, in which clients register and delete schemas.</summary>
+    public bool Registry { get; init; }
 
     /// <summary>The cluster is backed up continuously, and a recovery point is restored in a new cluster.</summary>
     public bool Backups { get; init; }
@@ -97,14 +104,19 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Sinks = Has(nameof(Sinks), percent: 35),
             Conditions = Has(nameof(Conditions), percent: 40),
             Balancing = Has(nameof(Balancing), percent: 35),
-            VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
+            VoterChanges = Has(nameof(VoterChanges), percent: 25),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
             Mirror = Has(nameof(Mirror), percent: 36),
             ForcedPromotion = Has(nameof(ForcedPromotion), percent: 30),
+            Failback = Has(nameof(Failback), percent: 50),
+            Registry = Has(nameof(Registry), percent: 30),
             Backups = Has(nameof(Backups), percent: 25),
-            LyingDisks = Has(nameof(LyingDisks), percent: 40),
-            Windows = Has(nameof(Windows), percent: 30) && !Has(nameof(LyingDisks), percent: 40),
-            WrongClock = Has(nameof(LyingDisks), percent: 40) && Has(nameof(WrongClock), percent: 60)
+            LyingDisks = Has(nameof(LyingDisks), percent: 75),
+            UncleanElections = Has(nameof(UncleanElections), percent: 15)
+                ? (UncleanElections)(1 + Draw(seed, "kind of unclean elections", 2))
+                : UncleanElections.None,
+            Windows = Has(nameof(Windows), percent: 20),
+            WrongClock = Has(nameof(LyingDisks), percent: 75) && Has(nameof(WrongClock), percent: 40)
                 && !Has(nameof(Delays), percent: 30) && !Has(nameof(Amqp), percent: 40),
         };
 
@@ -172,12 +184,16 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Sinks) all.Add("sinks");
         if (Conditions) all.Add("conditional appends");
         if (Mirror) all.Add(ForcedPromotion ? "a mirror with a forced promotion" : "a mirror");
+        if (Mirror && Failback) all.Add("failback");
+        if (Registry) all.Add("the schema registry");
         if (Backups) all.Add("a backup");
         if (TopicConfigs) all.Add("topic configs");
         if (Balancing) all.Add("balancing");
         if (VoterChanges) all.Add("voter changes");
         if (Disks > 1) all.Add("disks");
         if (LyingDisks) all.Add("lying disks");
+        if (UncleanElections == UncleanElections.ByConfig) all.Add("unclean.leader.election.enable=true");
+        if (UncleanElections == UncleanElections.ByOperator) all.Add("forced unclean elections");
         if (WrongClock) all.Add("a wrong clock");
         if (Windows) all.Add("Windows");
         if (Racks) all.Add("racks");
@@ -191,6 +207,18 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{seed} {name}")));
         return (int)(BinaryPrimitives.ReadUInt32BigEndian(hash) % limit);
     }
+}
+
+/// <summary>Who asks for unclean elections.</summary>
+internal enum UncleanElections
+{
+    None,
+
+    /// <summary>The main topic has <c>unclean.leader.election.enable=true</c>.</summary>
+    ByConfig,
+
+    /// <summary>When the main topic has no leader, the operator forces an election in it, and sometimes in all topics.</summary>
+    ByOperator,
 }
 
 /// <summary>The protocol of a group's members.</summary>

@@ -1,4 +1,4 @@
-using System.Text;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
@@ -27,8 +27,7 @@ internal static partial class Regressions
         Assert.True(run.World.RunUntil(() => EpochAt(watcher, broker.Id) == 2, Limit));
         Assert.Null(broker.Broker);
         Stop();
-        var mark = Encoding.UTF8.GetString(broker.Disk.ReadAll(Path.Combine(SimulatedBroker.DataFolder, ".kafka_cleanshutdown")));
-        Assert.Contains("\"brokerEpoch\":2", mark, StringComparison.Ordinal);
+        Assert.Equal(2, Superblock.Read(Superblock.FileIn(broker.Disk, SimulatedBroker.DataFolder).Read()).ClosedInEpoch);
 
         void Stop()
         {
@@ -77,21 +76,6 @@ internal static partial class Regressions
         }
     }
 
-    /// <summary>Seed 586 lost records because of the simulation's own rules: one broker lost power, and another one could not
-    /// stop cleanly, as its disk was full, but counted as cleanly stopped.</summary>
-    public static void While_a_broker_may_not_close_its_logs_for_lack_of_room_no_other_one_loses_power()
-    {
-        Fault[] plan =
-        [
-            new(1, FaultKind.Split, ["b3"], ["b1", "b2"]),
-            new(14, FaultKind.DiskFull, ["b1"], [], 12),
-            new(14.5, FaultKind.Stop, ["b1"], []),
-            new(20, FaultKind.PowerLoss, ["b2"], [], 8),
-        ];
-        using var run = new ClusterRun(1, plan: plan, features: Features.None);
-        Assert.Null(run.TryExecute());
-    }
-
     /// <summary>In seed 2930 the cluster never recovered: a node joined the Akka cluster, but lost its connections before it
     /// received the welcome, so the others downed it. It tried to join again and again, which Akka refuses to that
     /// incarnation.</summary>
@@ -137,8 +121,8 @@ internal static partial class Regressions
         {
             var topic = FormattableString.Invariant($"paused{steps}");
             var client = world.StartProcess(topic, node => _ = CreateAsync(new ClusterClient(node, [broker.Host]), topic));
-            Assert.True(world.RunUntil(() => broker.Disk.DirectoryExists(Path.Combine(SimulatedBroker.DataFolder, $"{topic}-0")), Limit));
-            var pauseAt = world.Steps + (steps % 2);
+            Assert.True(world.RunUntil(() => broker.Replicas?.Metadata.Newest.Topic(topic) is not null, Limit));
+            var pauseAt = world.Steps + steps;
             world.RunUntil(() => world.Steps >= pauseAt, Limit);
             world.Pause(broker.Node!);
             world.RunFor(TimeSpan.FromSeconds(6));
@@ -193,10 +177,10 @@ internal static partial class Regressions
     public static void A_search_prefers_lying_disks_and_still_runs_the_other_kinds_of_seed()
     {
         Features[] aimed = [.. Enumerable.Range(0, 2000).Where(Features.IsAimedAt).Select(Features.Of)];
-        Assert.InRange(PercentOf(features => features.LyingDisks), 65, 80);
-        Assert.InRange(PercentOf(features => features.Windows), 5, 15);
-        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 2 }), 10, 20);
-        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 1 }), 10, 20);
+        Assert.InRange(PercentOf(features => features.LyingDisks), 85, 95);
+        Assert.InRange(PercentOf(features => features.Windows), 15, 25);
+        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 2 }), 2, 8);
+        Assert.InRange(PercentOf(features => features is { LyingDisks: false, Disks: 1 }), 2, 8);
 
         int PercentOf(Func<Features, bool> has) => 100 * aimed.Count(has) / aimed.Length;
     }

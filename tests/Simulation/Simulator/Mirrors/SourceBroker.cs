@@ -1,8 +1,6 @@
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
-using ActorBroker.Tests.Simulation.Simulator.Faults;
 using ActorBroker.Tests.Simulation.Simulator.World;
-using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Mirrors;
 
@@ -34,17 +32,16 @@ internal sealed class SourceBroker(SimulatedWorld world, Features features) : ID
 
     public void Dispose() => _broker.Dispose();
 
-    public CommittedLog LogOf(TopicPartition partition) =>
-        new(_broker.Disk, DataDirectory.FolderOf(_broker.Disk, SimulatedBroker.DataFolder, partition));
+    public CommittedLog LogOf(TopicPartition partition) => new(_broker, partition);
 
-    /// <summary>Injects one fault at a time, for as long as the target suffers its own. Afterward, the broker is running.</summary>
+    /// <summary>Injects one fault at a time, for a while. Afterward, the broker is running.</summary>
     /// <param name="time">The clock of a process that has no faults.</param>
-    public async Task InjectFaultsAsync(TimeProvider time)
+    public async Task InjectFaultsAsync(TimeProvider time, TimeSpan duration)
     {
-        _faultsEnd = world.Now + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds);
+        _faultsEnd = world.Now + duration;
         while (true)
         {
-            await Task.Delay(TimeSpan.FromSeconds(1 + (_random.NextDouble() * 20)), time);
+            await Task.Delay(TimeSpan.FromSeconds(1 + (_random.NextDouble() * duration.TotalSeconds / 3)), time);
             if (world.Now >= _faultsEnd) return;
             var heal = Inject();
             await Task.Delay(TimeSpan.FromSeconds(0.5 + (_random.NextDouble() * _random.NextDouble() * 12)), time);
