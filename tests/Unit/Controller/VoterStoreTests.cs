@@ -107,7 +107,7 @@ public sealed class VoterStoreTests
         store.Abandon();
         _disk.CutPower();
         var segment = Path.Combine(Folder, "entries-0", "00000000000000000000.log");
-        _disk.WriteAll(segment, _disk.ReadAll(segment)[..^1]);
+        _disk.WriteAll(segment, _disk.ReadAll(segment).AsSpan(..^1));
 
         using var afterPowerCut = Open();
         Assert.Equal(3, afterPowerCut.Load()?.LostEnd?.Value);

@@ -103,7 +103,7 @@ public sealed class DirectoryDowngradeTests
     public void A_damaged_log_is_rejected_and_stays_reported(int segment, bool isShortened, string message)
     {
         var path = _current.Paths(FolderOf(Orders)).Where(each => each.EndsWith(".log", StringComparison.Ordinal)).ElementAt(segment);
-        if (isShortened) _current.Files.WriteAll(path, _current.Files.ReadAll(path)[..^1]);
+        if (isShortened) _current.Files.WriteAll(path, _current.Files.ReadAll(path).AsSpan(..^1));
         else _current.Files.FlipBit(path, (8L * _current.Files.ReadAll(path).Length) - 1);
         Assert.Contains(message, Assert.Throws<LogStorageException>(_current.Downgrade).Message, StringComparison.Ordinal);
 
