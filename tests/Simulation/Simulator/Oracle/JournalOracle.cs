@@ -1,19 +1,23 @@
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Storage;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Oracle;
 
-/// <summary>Works out whether the voters can still know the metadata. It identifies a journal entry by the header of its batch.</summary>
+/// <summary>Works out whether the voters can still know the metadata.</summary>
 /// <param name="majority">The number of undamaged voters that is always enough.</param>
 /// <param name="smallestMajority">The number of voters that may be enough to commit an entry.</param>
 internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int majority, int smallestMajority)
 {
-    private readonly Dictionary<RecordBatchHeader, HashSet<SimulatedBroker>> _writers = [];
+    /// <summary>The headers that voters have written. Each voter gives an entry its own timestamp, and so its own CRC.</summary>
+    private readonly HashSet<RecordBatchHeader> _headers = [];
+
+    private readonly Dictionary<Entry, HashSet<SimulatedBroker>> _writers = [];
     private readonly Dictionary<SimulatedBroker, Impairment> _impaired = [];
 
     /// <summary>The entries that may have been committed, that a voter has lost without a trace, and that no majority holds.</summary>
-    private readonly HashSet<RecordBatchHeader> _forgotten = [];
+    private readonly HashSet<Entry> _forgotten = [];
 
     /// <summary>True if the voters may be unable to elect a controller: a majority is damaged, and repairing entries is not
     /// enough.</summary>
@@ -25,10 +29,12 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
 
     public void Write(SimulatedBroker voter, FileWrite write)
     {
-        foreach (var batch in FetchJudge.IntactBatchesOf(write.Bytes))
+        foreach (var batch in FetchJudge.IntactBatchesOf(write.Bytes).Where(batch => batch.Header.RecordCount > 0))
         {
-            if (_writers.TryAdd(batch.Header, [])) HasForgotten |= _forgotten.Any(entry => entry.BaseOffset >= batch.Header.BaseOffset);
-            _writers[batch.Header].Add(voter);
+            _headers.Add(batch.Header);
+            var entry = Entry.Of(batch);
+            if (_writers.TryAdd(entry, [])) HasForgotten |= _forgotten.Any(forgotten => forgotten.Offset >= entry.Offset);
+            _writers[entry].Add(voter);
         }
     }
 
@@ -52,7 +58,8 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         if (edit.Effect == EditEffect.RollsBack) victim.Voter.RollsBack();
 
         // An empty disk is evident, unless all are empty. That is how a new cluster looks.
-        if (edit.Effect == EditEffect.Wipes ? _impaired.Values.Count(each => each.IsWiped) == brokers.Count : voter.HasLostState)
+        HasForgotten |= _impaired.Values.Count(each => each.IsWiped) == brokers.Count;
+        if (edit.Effect != EditEffect.Wipes && voter.HasLostState)
             _forgotten.UnionWith(voter.LostEntries.Where(entry => _writers[entry].Count >= smallestMajority));
         ForgetRestoredEntries();
     }
@@ -78,15 +85,20 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         _forgotten.RemoveWhere(entry => held.Count(entries => entries.Contains(entry)) >= majority);
     }
 
-    private HashSet<RecordBatchHeader> EntriesOf(SimulatedBroker voter) =>
+    private HashSet<Entry> EntriesOf(SimulatedBroker voter) =>
     [
         .. from directory in voter.Folders
            from path in voter.Disk.FilesUnder(Path.Combine(directory, DiskFiles.JournalFolder))
            where DiskFiles.IsSegment(path)
            from batch in RawBatch.AllIn(voter.Disk.ReadableBytes(path))
-           where _writers.ContainsKey(batch.Header)
-           select batch.Header,
+           where _headers.Contains(batch.Header)
+           select Entry.Of(batch),
     ];
+
+    private readonly record struct Entry(Offset Offset, Epoch Epoch)
+    {
+        public static Entry Of(RawBatch batch) => new(batch.Header.BaseOffset, batch.Header.LeaderEpoch);
+    }
 
     /// <summary>The damage to one voter's journal since it was last intact.</summary>
     private sealed class Impairment
@@ -94,7 +106,7 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         /// <summary>The damaged files with their contents. A voter may not notice the damage until it restarts.</summary>
         public List<(string Path, byte[] Bytes)> Files { get; } = [];
 
-        public HashSet<RecordBatchHeader> LostEntries { get; } = [];
+        public HashSet<Entry> LostEntries { get; } = [];
 
         /// <summary>True if a file other than a segment is damaged, such as the vote or the snapshot.</summary>
         public bool HasLostState { get; set; }
