@@ -21,6 +21,10 @@ internal sealed class Position
     /// <summary>The time of the snapshot, in milliseconds since 1970.</summary>
     private readonly long _baseMs;
 
+    /// <summary>The latest time of any delta, from <see cref="_baseMs"/>. An earlier time counts as this one, because the clock has been
+    /// set back.</summary>
+    private TimeSpan _elapsed;
+
     /// <summary>The size of the deltas since the snapshot, in ranges.</summary>
     private long _deltaRanges;
 
@@ -83,9 +87,9 @@ internal sealed class Position
             Last = new(update.Sequence, update.LeaderEpoch, update.Delta.Problem) { Lagging = update.Delta.Lagging };
         Deltas++;
         _deltaRanges += update.Delta.Ranges.Length + DeltaOverheadRanges;
-        var sinceBase = Since(storedMs);
+        _elapsed = Since(storedMs);
         foreach (var range in update.Delta.Ranges)
-            _ranges.Set(range.RetryAfter > TimeSpan.Zero ? range with { RetryAfter = range.RetryAfter + sinceBase } : range);
+            _ranges.Set(range.RetryAfter > TimeSpan.Zero ? range with { RetryAfter = range.RetryAfter + _elapsed } : range);
         _ranges.RemoveBefore(Start);
     }
 
@@ -127,5 +131,5 @@ internal sealed class Position
         return [.. longest.UnorderedItems.Select(static each => each.Element).OrderBy(static range => range.First.Value)];
     }
 
-    private TimeSpan Since(long nowMs) => TimeSpan.FromMilliseconds(Math.Max(nowMs - _baseMs, 0));
+    private TimeSpan Since(long nowMs) => TimeSpan.FromMilliseconds(Math.Max(nowMs - _baseMs, (long)_elapsed.TotalMilliseconds));
 }

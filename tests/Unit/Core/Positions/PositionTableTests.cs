@@ -88,6 +88,23 @@ public sealed class PositionTableTests
     }
 
     [Fact]
+    public void A_back_off_does_not_grow_if_it_was_stored_while_the_clock_was_ahead()
+    {
+        _store.Read();
+        _store.Update(Update(1, 0, [.. Enumerable.Range(0, 20).Select(i => BackedOff(2 * i, TimeSpan.Zero))]));
+        var nowMs = _store.NowMs;
+        _store.NowMs += (long)TimeSpan.FromDays(20).TotalMilliseconds;
+        _store.Update(Update(2, 0, BackedOff(0, TimeSpan.FromSeconds(3))));
+
+        var position = _store.Table.Positions[Key];
+        Assert.NotEqual(0, position.Deltas);
+        Assert.Equal(TimeSpan.FromSeconds(3), position.SnapshotAt(Key, nowMs).Stored.State.Ranges[0].RetryAfter);
+
+        static StoredRange BackedOff(long offset, TimeSpan delay) =>
+            new(new(offset), new(offset), DeliveryState.Available, 1, delay, default);
+    }
+
+    [Fact]
     public void The_writer_of_a_deleted_position_does_not_overwrite_a_new_one_with_the_same_epoch()
     {
         _store.Commit(_store.Table.Reset(Key, new(5), Epoch.None));
