@@ -56,16 +56,22 @@ internal sealed class WrittenBatch(RawBatch original)
         && other.Magic == Header.Magic && other.ProducerId == Header.ProducerId && other.ProducerEpoch == Header.ProducerEpoch
         && other.BaseSequence == Header.BaseSequence;
 
-    /// <summary>Returns whether the bytes are this batch, or what compaction may leave of it.</summary>
+    /// <summary>Returns whether the bytes are this batch, or what compaction or an accepted loss may leave of it.</summary>
     public bool IsStoredAs(RawBatch stored)
     {
         if (_forms.Contains(stored.Header)) return true;
-        if (State == BatchState.Uncommitted || !HasIdentityOf(stored.Header) || !RecordsOf(stored).All(Records.Contains)) return false;
+        var isCompacted = State != BatchState.Uncommitted && HasIdentityOf(stored.Header) && RecordsOf(stored).All(Records.Contains);
+        if (!isCompacted && !IsRewrittenAs(stored)) return false;
         _forms.Add(stored.Header);
         return true;
     }
 
     public override string ToString() => original.ToString();
+
+    /// <summary>A replica writes a lost abort marker again, so that the aborted records stay hidden.</summary>
+    private bool IsRewrittenAs(RawBatch stored) => IsGivenUp && Decides == ControlRecordType.Abort && stored.Header.Attributes.IsControl
+        && stored.Header.BaseOffset == Header.BaseOffset && stored.Header.LeaderEpoch == Header.LeaderEpoch
+        && stored.Header.ProducerId == Header.ProducerId && ControlRecord.Of(stored.Bytes)?.Type == ControlRecordType.Abort;
 }
 
 internal enum BatchState
