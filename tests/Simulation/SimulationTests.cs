@@ -43,9 +43,9 @@ public sealed class SimulationTests(Simulators simulators, ITestOutputHelper out
     [Theory]
     [InlineData(0)] // This seed has flushes, transactions, delays, compaction and a backup.
     [InlineData(2)] // This seed has members, a share group, an exchange, topic configs and an administrator.
-    [InlineData(8)] // This seed has AMQP clients, an exchange, balancing and voter changes.
+    [InlineData(8)] // This seed has AMQP clients, an exchange, balancing and unclean elections.
     [InlineData(13)] // This seed has a backup and its restore, lying disks and a wrong clock.
-    [InlineData(17)] // This seed has a mirror, whose client uses the thread pool.
+    [InlineData(17)] // This seed has a mirror and the schema registry, whose clients use the thread pool.
     [Trait("Category", "Slow")]
     public async Task A_seed_gives_the_same_run_in_each_process_with_or_without_a_trace(int seed)
     {
