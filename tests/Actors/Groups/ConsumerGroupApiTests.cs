@@ -49,7 +49,9 @@ public class ConsumerGroupApiTests : GroupsTestKit
     private async Task Ready()
     {
         await Ask(new FindCoordinatorRequest(CoordinatorType.Group, ["g"]), 4);
-        await UntilAsync(async () => await Beat("nobody", 1) == nameof(ErrorCode.UnknownMemberId));
+        // A heartbeat would create an empty group, which rejects the test's first request while it is stopping.
+        var fetch = new OffsetFetchRequest([new("g", [new("t", [0])])]);
+        await UntilAsync(async () => (await Ask(fetch, 9)).Groups[0].ErrorCode is ErrorCode.None);
     }
 
     private async Task<DescribedGroup<ConsumerGroupDescribeResponse.Member>> Describe() =>

@@ -10,7 +10,10 @@ public sealed class DiskAccessTests : AcceptanceTest
 
     private readonly ConcurrentQueue<FileCall> _calls = [];
 
-    public DiskAccessTests() : base(onDisk: true) => Files = new FaultyFileSystem(PhysicalFileSystem.Instance) { Watch = _calls.Enqueue };
+    /// <summary>Reads of the log from this position on must wait for the disk.</summary>
+    private long _cachedUpTo = long.MaxValue;
+
+    public DiskAccessTests() : base(onDisk: true) => Files = new FaultyFileSystem(PhysicalFileSystem.Instance) { Watch = Watch };
 
     /// <summary>The broker only appends to the log, and never changes written bytes.</summary>
     [Fact]
@@ -85,13 +88,14 @@ public sealed class DiskAccessTests : AcceptanceTest
     }
 
     [Fact]
-    public async Task A_consumer_of_records_from_an_earlier_process_makes_the_broker_read_one_fetch_ahead()
+    public async Task A_consumer_of_uncached_records_makes_the_broker_read_one_fetch_ahead()
     {
         const int FetchBytes = 1_000_000;
         await Client.CreateAsync("t", 1);
         for (var i = 0; i < 8; i++) await Client.ProduceAsync("t", 0, new string('x', 900_000));
         await RestartAsync();
         var before = CallsToTheLog(FileCallKind.Read).Count();
+        Volatile.Write(ref _cachedUpTo, 0);
 
         var fetched = await Client.FetchAsync("t", 0, from: 0, FetchBytes);
 
@@ -101,6 +105,17 @@ public sealed class DiskAccessTests : AcceptanceTest
 
         long ReadUpTo() => CallsToTheLog(FileCallKind.Read).Skip(before).Where(read => read.Bytes > 100_000)
             .Max(read => read.Position + read.Bytes);
+    }
+
+    private void Watch(FileCall call)
+    {
+        if (call.Kind == FileCallKind.Read && call.Path.EndsWith(Log, StringComparison.Ordinal)
+            && call.Position + call.Bytes > Volatile.Read(ref _cachedUpTo))
+        {
+            DiskWaits.ThrowIfRefused();
+            Volatile.Write(ref _cachedUpTo, call.Position + call.Bytes);
+        }
+        _calls.Enqueue(call);
     }
 
     private int FlushesOfTheLog() => CallsToTheLog(FileCallKind.Flush).Count();
