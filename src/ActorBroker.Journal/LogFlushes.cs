@@ -64,7 +64,8 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
         var flush = new PendingFlush(log.Files, log.Directory, log.LogEndOffset)
         {
             Truncations = log.Truncations,
-            FlushesMark = log.Config.FlushesMark || _rolls > 0, // With write.caching, only a roll causes a flush.
+            FlushesMark = log.Config.FlushesMark,
+            ClosesSegment = _rolls > 0,
             FlushesNames = _hasUnflushedNames && log.HasFolder,
         };
         foreach (var segment in unflushed)

@@ -16,6 +16,9 @@ internal sealed class LogManifest(PartitionLog log, ManifestFile file, Manifest?
     /// <summary>False until the first commit.</summary>
     public bool HasFolder { get; private set; } = hasFolder;
 
+    /// <summary>True while the log still has bytes that an earlier boot has torn. They would count as corruption after a crash.</summary>
+    public bool OmitsBoot { get; set; }
+
     public bool IsOutdated => _epochs is null;
 
     /// <summary>Returns whether the manifest has the epochs of all batches below an offset, and nothing else has changed.</summary>
@@ -60,7 +63,7 @@ internal sealed class LogManifest(PartitionLog log, ManifestFile file, Manifest?
             Checkpoint = log.Checkpoint,
             CleanedUpTo = cleanedUpTo ?? log.Compaction.CleanedUpTo,
             StaleFrom = log.Damage.StaleFrom,
-            Boot = Manifest.BootOf(log.Files),
+            Boot = OmitsBoot ? 0 : Manifest.BootOf(log.Files),
             Epochs = log.Epochs.TruncatedTo(end),
             Segments = [.. segments.All.Select(each => new ListedSegment(each.Id, each == segments.Active ? null : each.Frames.View))],
         };

@@ -1,5 +1,6 @@
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Recovery;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -63,7 +64,10 @@ internal static class LogOpening
     private static void Apply(PartitionLog log, RecoveredLog recovered, long nowMs)
     {
         foreach (var segment in log.Segments.All)
+        {
+            segment.DropSurplusAborts(recovered.Folder.BytesOf(segment.Id, SegmentName.Aborts));
             if (segment.HasFiles) log.UnlessDiskIsFull(segment.WriteOut);
+        }
         // A manifest that only the page cache has must not justify removing files.
         if (log.Manifest.IsOutdated && !recovered.IsTorn) log.UnlessDiskIsFull(log.Manifest.Save);
         recovered.Folder.RemoveAllBut(log.Segments.All.Select(segment => segment.Id).ToHashSet(), log.Logger);
@@ -75,7 +79,9 @@ internal static class LogOpening
         else if (recovered.IsTorn)
         {
             Log.TailTruncated(log.Logger, log.Segments.Of(recovered.End).Path, recovered.End.Value);
+            log.Manifest.OmitsBoot = !recovered.IsSameBoot;
             log.Cut(recovered.End, nowMs, quarantines: false);
+            log.Manifest.OmitsBoot = false;
         }
         else
         {

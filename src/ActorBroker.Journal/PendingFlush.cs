@@ -36,6 +36,9 @@ internal sealed class PendingFlush
     /// <inheritdoc cref="LogConfig.FlushesMark"/>
     internal bool FlushesMark { get; init; }
 
+    /// <summary>Also makes the mark durable, if it can. With <c>write.caching</c>, no other flush would.</summary>
+    internal bool ClosesSegment { get; init; }
+
     internal WriteBackStep? Step { get; init; }
 
     /// <summary>How often the log was truncated before.</summary>
@@ -105,10 +108,10 @@ internal sealed class PendingFlush
             Do(frames.Shared, (shared, opened) =>
             {
                 frames.WriteMark(opened, new(Truncations, UpTo));
-                if (FlushesMark) shared.Flush();
+                if (FlushesMark || ClosesSegment) shared.Flush();
             });
         }
-        catch (IOException e) when (LogStorageException.KindOf(e)
+        catch (IOException e) when (!FlushesMark && LogStorageException.KindOf(e)
             is LogStorageFailure.DiskFull or LogStorageFailure.OutOfHandles or LogStorageFailure.InUse)
         {
             // The records are flushed. A mark that is too low only knows less, and the next flush raises it.

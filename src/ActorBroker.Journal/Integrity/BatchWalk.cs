@@ -51,6 +51,10 @@ internal sealed class BatchWalk : IDisposable
     /// <summary>An offset at which a batch is known to end, for bytes without frames.</summary>
     public Offset KnownEnd { get; init; } = Offset.None;
 
+    /// <summary>Epochs from a file without a checksum, which can confirm a batch's new epoch. If there are none, nothing contradicts
+    /// that epoch. Null if the log's own epochs should be complete.</summary>
+    public LeaderEpochs? UnverifiedEpochs { get; init; }
+
     /// <summary>The frame of the current batch.</summary>
     public ref readonly Frame Frame => ref _frames.Current;
 
@@ -81,13 +85,14 @@ internal sealed class BatchWalk : IDisposable
     /// <summary>Walks over the bytes of a file that follow its last frame.</summary>
     /// <param name="end">The offset at which the segment must end, or null if that is unknown.</param>
     /// <inheritdoc cref="KnownEnd"/>
-    public static BatchWalk Unframed(ILogFile file, in Frame last, Offset? end, LeaderEpochs epochs, Offset knownEnd)
+    public static BatchWalk Unframed(
+        ILogFile file, in Frame last, Offset? end, LeaderEpochs epochs, Offset knownEnd, LeaderEpochs? unverifiedEpochs = null)
     {
         var rest = last.Next() with
         {
             Kind = FrameKind.Unknown, End = Math.Max(file.LengthBytes, last.End), To = end ?? new(long.MaxValue),
         };
-        return new(file, new(rest), epochs) { KnownEnd = knownEnd };
+        return new(file, new(rest), epochs) { KnownEnd = knownEnd, UnverifiedEpochs = unverifiedEpochs };
     }
 
     /// <returns>False after the last intact batch. <see cref="Gap"/> and <see cref="SkippedBytes"/> then describe the rest of the
@@ -153,7 +158,9 @@ internal sealed class BatchWalk : IDisposable
         _isInFrame = true;
         _next = Frame.Start;
         _tag = 0;
-        _untagged = Frame.Kind is FrameKind.Summary or FrameKind.Unknown ? new(_chunk, Frame, _epochs, KnownEnd) : null;
+        _untagged = Frame.Kind is FrameKind.Summary or FrameKind.Unknown
+            ? new(_chunk, Frame, _epochs, KnownEnd) { UnverifiedEpochs = UnverifiedEpochs }
+            : null;
         return true;
     }
 

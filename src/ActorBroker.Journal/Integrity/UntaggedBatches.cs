@@ -41,6 +41,9 @@ internal sealed class UntaggedBatches
         _areAllInDoubt = frame.Kind == FrameKind.Summary && !_matchesDigest && AllLookIntact();
     }
 
+    /// <inheritdoc cref="BatchWalk.UnverifiedEpochs"/>
+    public LeaderEpochs? UnverifiedEpochs { get; init; }
+
     /// <param name="header">A batch whose CRC is right.</param>
     /// <param name="continues">True if it directly follows the last intact batch, in both position and offset.</param>
     public bool Confirms(long position, in RecordBatchHeader header, bool continues)
@@ -86,7 +89,9 @@ internal sealed class UntaggedBatches
         if (epoch < _epoch || (_frame.Kind == FrameKind.Summary && epoch > _frame.Epoch)) return false;
         if (!recorded.IsNone && epoch <= _epochs.Latest) return epoch == recorded;
         // The manifest is lost or outdated.
-        return epoch == _epoch || (successor is { } next ? next.LeaderEpoch >= epoch : recorded.IsNone || epoch == _frame.Epoch);
+        if (epoch == _epoch || epoch == UnverifiedEpochs?.At(header.LastOffset)) return true;
+        if (successor is { } next) return next.LeaderEpoch >= epoch;
+        return epoch == _frame.Epoch || (UnverifiedEpochs?.At(header.LastOffset) ?? recorded).IsNone;
     }
 
     private bool MatchesDigest()

@@ -24,7 +24,7 @@ internal static class OldEpochFile
         ILogFileSystem files, string folder, IEnumerable<string> names, params Offset?[] otherStarts)
     {
         var checksums = names.Where(name => name.StartsWith(ChecksumPrefix, StringComparison.Ordinal)).ToList();
-        var epochs = Parse(OldCheckpointText.Read(files, Path.Combine(folder, Name)));
+        var epochs = ReadUnverified(files, folder);
         if (epochs.Entries is not [var first, ..]) return (epochs, HighestStartOf(checksums));
         if (checksums.Count == 0) return (LeaderEpochs.Empty, first.StartOffset);
         var matching = checksums.FindAll(name => name.Split(StartSeparator)[0] == ChecksumNameOf(epochs));
@@ -32,6 +32,9 @@ internal static class OldEpochFile
         var named = HighestStartOf(checksums);
         return (LeaderEpochs.Empty, first.StartOffset > named && otherStarts.Contains(first.StartOffset) ? first.StartOffset : named);
     }
+
+    public static LeaderEpochs ReadUnverified(ILogFileSystem files, string folder) =>
+        Parse(OldCheckpointText.Read(files, Path.Combine(folder, Name)));
 
     public static void Write(ILogFileSystem files, string folder, LeaderEpochs epochs, Offset logStart)
     {

@@ -1,4 +1,5 @@
 using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Format;
 using ActorBroker.Journal.Producers;
@@ -54,7 +55,11 @@ internal sealed class PartitionUpgrade(LogPlace place, ILogger logger)
 
         var producers = new ProducerStates();
         if (first is { } start && ProducerSnapshot.Read(place, start) is { } entries) producers.Load(entries);
-        var segments = new SegmentUpgrade(place, epochs, producers, Offset.Max(flushed, old.HighWatermark), logger);
+        var segments = new SegmentUpgrade(place, epochs, producers, Offset.Max(flushed, old.HighWatermark), logger)
+        {
+            // After a crash, the file may lack the last epochs.
+            UnverifiedEpochs = isClean ? OldEpochFile.ReadUnverified(_files, _folder) : LeaderEpochs.Empty,
+        };
         for (var i = 0; i < bases.Count; i++)
             segments.Run(bases[i], i + 1 < bases.Count ? bases[i + 1] : null, names[SegmentName.Of(bases[i], SegmentName.Log)].LastWriteMs);
         ConvertForwardingProgress();

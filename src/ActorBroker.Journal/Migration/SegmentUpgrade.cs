@@ -22,6 +22,9 @@ internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, Produc
     /// <summary>The epochs of the old file, and the later ones that the batches have.</summary>
     public LeaderEpochs Epochs { get; private set; } = epochs;
 
+    /// <inheritdoc cref="BatchWalk.UnverifiedEpochs"/>
+    public required LeaderEpochs UnverifiedEpochs { get; init; }
+
     /// <summary>The offset after the last frame.</summary>
     public Offset End { get; private set; } = Offset.None;
 
@@ -36,7 +39,7 @@ internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, Produc
         var file = segment.Acquire();
         try
         {
-            using var walk = BatchWalk.Unframed(file, segment.Frames.View.Last, nextBase, Epochs, knownEnd);
+            using var walk = BatchWalk.Unframed(file, segment.Frames.View.Last, nextBase, Epochs, knownEnd, UnverifiedEpochs);
             Frame(segment, walk, nextBase, writtenMs);
         }
         finally

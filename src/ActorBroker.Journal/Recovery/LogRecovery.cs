@@ -85,6 +85,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         return new(_folder, _file, isListed ? manifest : null, [.. _segments], _epochs, _known, end, isTorn, _damage, _serial)
         {
             CleanedUpTo = manifest.CleanedUpTo,
+            IsSameBoot = _isSameBoot,
         };
     }
 
@@ -98,12 +99,14 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         {
             var isNewer = listed.TryGetValue(id.BaseOffset, out var other)
                 ? id.Serial > other.Id.Serial && !_folder.Has(other.Id)
-                : id.BaseOffset > last;
+                : id.BaseOffset > last && (_folder.Find(id, SegmentName.Log) is not null || _folder.BytesOf(id, SegmentName.Frames) > 0);
             if (isNewer) listed[id.BaseOffset] = new(id, null);
         }
         foreach (var (id, frames) in listed.Values.OrderBy(segment => segment.Id.BaseOffset.Value))
         {
             if (_segments is [.., var previous] && id.BaseOffset < previous.EndOffset) continue; // A compaction has merged it.
+            // A repair or a compaction was writing it when the log was truncated.
+            if (id.Serial > 0 && !last.IsNone && id.BaseOffset > last && id.BaseOffset != _segments[^1].EndOffset) continue;
             var writtenMs = _folder.Find(id, SegmentName.Log)?.LastWriteMs ?? nowMs;
             var segment = frames is null ? LogSegment.Empty(place, id, writtenMs) : new(place, id, frames);
             _segments.Add(segment);
@@ -302,4 +305,7 @@ internal sealed record RecoveredLog(
 {
     /// <summary>The end of the last compaction.</summary>
     public Offset CleanedUpTo { get; init; }
+
+    /// <summary>True if the machine has not restarted since the manifest was written.</summary>
+    public bool IsSameBoot { get; init; }
 }

@@ -159,6 +159,12 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
         LogFile.Shorten(SizeBytes);
     }
 
+    /// <summary>Removes the entries of markers that a power cut has lost. They would pass for those of later markers.</summary>
+    public void DropSurplusAborts(long fileBytes)
+    {
+        if (fileBytes > (long)Last.Aborts * AbortFile.EntryBytes) OpenAborts().Entries.Truncate(Last.Aborts);
+    }
+
     /// <summary>Writes the new frames and aborts, without a flush.</summary>
     public void WriteOut()
     {

@@ -95,7 +95,10 @@ public sealed class BackupFaultTests : BackupTest
         await Source.DisposeAsync();
         await Source.StartAgainAsync();
         await BackUpAsync();
-        using (var segment = Source.Disk.Open(Path.Combine("data", "table-0", "00000000000000000000.log"), LogFileMode.OpenExisting))
+        var folder = Path.Combine("data", "table-0");
+        var first = Source.Disk.List(folder).Select(file => file.Name).Where(name => name.EndsWith(".log", StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal).First();
+        using (var segment = Source.Disk.Open(Path.Combine(folder, first), LogFileMode.OpenExisting))
             segment.Write([0x40], RecordBatchHeader.SizeBytes);
 
         await AtSource.RunAsync($"backup update b --retention-ms {RetentionMs}");

@@ -216,11 +216,12 @@ public sealed class QueueClusterTests
         var queue = (await admin.Channel.QueueDeclareAsync("mine")).QueueName;
         var hanging = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var repaired = new TaskCompletionSource();
-        cluster.FilesOf(3).Watch = call =>
+        cluster.FilesOf(3).Fault = path =>
         {
-            if (!call.Path.Contains("hangs-0", StringComparison.Ordinal)) return;
+            if (!path.Contains("hangs-0", StringComparison.Ordinal)) return null;
             hanging.TrySetResult();
             repaired.Task.Wait();
+            return null;
         };
         try
         {

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
@@ -6,6 +7,7 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Broker.Repair;
 
@@ -221,7 +223,9 @@ public sealed class StorageFaultTests
         await using var cluster = await BrokerCluster.StartAsync(1);
         await FillAsync(cluster, 1);
         await cluster.CrashAsync(1);
-        Corrupt(cluster, 1, offset: 29);
+        var last = cluster.DiskOf(1).List(Folder).Select(file => $"{Folder}/{file.Name}")
+            .Where(path => path.EndsWith(".log", StringComparison.Ordinal)).Order(StringComparer.Ordinal).Last();
+        using (var segment = cluster.DiskOf(1).Open(last, LogFileMode.OpenExisting)) segment.SetLength(segment.LengthBytes - 1);
         await cluster.StartOneAsync(1);
 
         await cluster.UntilAsync(image => PartitionIn(image) is { Leader.IsNone: false, Health.Losses.Length: 1 });
@@ -274,7 +278,9 @@ public sealed class StorageFaultTests
         await cluster.StopAsync(3);
         await cluster.StopAsync(2);
         cluster.DiskOf(2).DeleteDirectory(Folder);
-        foreach (var copy in "12") cluster.DiskOf(2).DeleteFile($"data/superblock.{copy}");
+        var superblock = new SuperblockStore(cluster.DiskOf(2), "data", new(new("", default, default)), NullLogger.Instance);
+        superblock.Remove(new(Topic, 0));
+        superblock.SaveRemoval();
         await cluster.StartOneAsync(2);
         await cluster.UntilAsync(image => PartitionIn(image).Leader.Value == 2);
 

@@ -234,6 +234,7 @@ public sealed class HttpSinkTests : SinkTest
             segment.Read(batch, batch.Length);
             batch[RecordBatchHeader.SizeBytes] = 0x7f;
             segment.Write(TestBatch.With(batch, header => header), batch.Length);
+            disk.DeleteFile("data/t-0/00000000000000000000.frames"); // That release had none.
         });
         await CreateAsync();
         await UntilAtAsync(3);

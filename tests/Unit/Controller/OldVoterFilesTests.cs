@@ -106,13 +106,17 @@ public sealed class OldVoterFilesTests
     }
 
     [Fact]
-    public void A_damaged_journal_is_downgraded_without_a_usable_state()
+    public void A_damaged_journal_is_not_downgraded_and_keeps_its_state()
     {
         var disk = Journal();
         VoterFile.Snapshot(disk, Folder).Delete();
-        OldVoterFiles.Downgrade(disk, Folder);
-        Assert.True(disk.FileExists($"{Folder}/quorum-state"));
-        Assert.Null(OldVoterFiles.Read(disk, $"{Folder}/quorum-state"));
+        var names = NamesOn(disk);
+        var state = VoterFile.State(disk, Folder).Read();
+
+        Assert.Throws<InvalidDataException>(() => OldVoterFiles.Downgrade(disk, Folder));
+
+        Assert.Equal(names, NamesOn(disk));
+        Assert.Equal(state, VoterFile.State(disk, Folder).Read());
     }
 
     [Fact]

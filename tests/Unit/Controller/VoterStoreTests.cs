@@ -1,6 +1,7 @@
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Unit.Controller;
@@ -111,6 +112,24 @@ public sealed class VoterStoreTests
 
         using var afterPowerCut = Open();
         Assert.Equal(3, afterPowerCut.Load()?.LostEnd?.Value);
+    }
+
+    [Theory]
+    [InlineData("superblock.1")]
+    [InlineData("entries-0/manifest.1")]
+    public void A_scrub_restores_a_lost_copy(string name)
+    {
+        using var store = Open();
+        store.Run(new VoterEffect.SaveMeta(Vote));
+        var voter = new QuorumVoter(new(1), store.Load()!, static () => 2, QuorumLimits.Default);
+        store.Run(new VoterEffect.Write(Offset.Zero, [new(Vote.VotedEpoch, new byte[50])]));
+        store.Flush();
+        var path = Paths.Native($"{Folder}/{name}");
+        _disk.DeleteFile(path);
+
+        store.Scrub(voter);
+
+        Assert.True(_disk.FileExists(path));
     }
 
     private VoterStore Open() => VoterStore.Open(_disk, Folder, static () => 1000, NullLogger.Instance);

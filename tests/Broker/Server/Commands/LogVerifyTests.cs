@@ -41,8 +41,12 @@ public sealed class LogVerifyTests
     public async Task A_comparison_finds_the_offsets_that_differ_and_a_stopped_broker_is_unverified()
     {
         await using var cluster = await StartAsync();
+        await cluster.StopAsync(3);
         Change(cluster, broker: 3, offset: 1, keepsCrcValid: true);
         Change(cluster, broker: 3, offset: 3, keepsCrcValid: true);
+        cluster.DiskOf(3).DeleteFile(Path.ChangeExtension(Segment, ".frames")); // They would show the broker itself what has changed.
+        await cluster.StartOneAsync(3);
+        await cluster.UntilAsync(image => image.IsServing(new(3)) && image.Topic("t")!.Partitions[0].Isr.Length == 3);
         Assert.Equal(ExitCode.Ok, (await RunAsync(cluster[1], "log verify t")).Exit);
 
         var (exit, io) = await RunAsync(cluster[1], "log verify t --compare");

@@ -72,6 +72,7 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
     public async Task The_file_of_a_reassignment_names_directories()
     {
         await RunAsync("topics create t");
+        await RunAsync("produce t", "record\n");
         var target = Paths.WithSlashes($"{_folder}/b");
         await File.WriteAllTextAsync(
             $"{_folder}/plan.json",

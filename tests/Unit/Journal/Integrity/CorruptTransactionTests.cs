@@ -159,6 +159,28 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void The_entry_of_a_marker_that_a_power_cut_has_lost_does_not_pass_for_that_of_a_later_marker()
+    {
+        using (var first = _disk.Open(Config))
+        {
+            first.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer + 1, producerEpoch: 0));
+            first.Segments.Active.WriteOut();
+        }
+        _disk.Truncate(_disk.PathOf(0), 0);
+        _disk.Truncate(_disk.PathOf(0, SegmentName.Frames), 0);
+        _disk.Reboot();
+        using (var killed = _disk.Open(Config))
+        {
+            killed.Append(Record(0));
+            killed.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        }
+
+        using var log = _disk.Open(Config);
+
+        Assert.Equal([Producer], AbortedAtStart(log)!);
+    }
+
+    [Fact]
     public void A_truncation_discards_a_shortened_index_which_is_rebuilt_even_after_a_restart()
     {
         using (var truncated = Reopened(later: 20))

@@ -51,6 +51,29 @@ public sealed class DirectoryUpgradeTests
         }
     }
 
+    /// <summary>Version 0.1.0 had no checksum for the epochs, and after a crash the file may be outdated.</summary>
+    [Theory]
+    [InlineData("leader-epoch-checkpoint.crc-", false)]
+    [InlineData("leader-epoch-checkpoint.crc-", true)]
+    [InlineData("leader-epoch-checkpoint", false)]
+    public void It_keeps_a_batch_that_ends_a_segment_with_a_new_epoch(string lostName, bool wasKilled)
+    {
+        var converted = new ConvertedDirectory();
+        var directory = converted.Open();
+        var log = OpenLog(directory, Orders);
+        for (var epoch = 10; epoch < 30; epoch++) log.Append(TestBatch.Of(1), epoch);
+        var expected = Committed(log);
+        directory.Close(clean: true, brokerEpoch: 9);
+        converted.Downgrade();
+        foreach (var path in converted.Paths(FolderOf(Orders)).Where(path => path.Contains(lostName, StringComparison.Ordinal)))
+            converted.Files.DeleteFile(path);
+        if (wasKilled) converted.Files.DeleteFile(Path.Combine(Data, ".kafka_cleanshutdown"));
+
+        using var upgraded = converted.Open();
+
+        Assert.Equal(expected, Committed(OpenLog(upgraded, Orders)));
+    }
+
     [Fact]
     public void It_continues_after_a_full_disk_without_reading_the_finished_logs_again()
     {

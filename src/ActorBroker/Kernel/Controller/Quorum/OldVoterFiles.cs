@@ -39,17 +39,16 @@ internal static class OldVoterFiles
     }
 
     /// <summary>Converts the files back for a rollback, and also the <see cref="VotersFile"/> beside the folder, even if the folder does
-    /// not exist. The earlier release will replace a journal that is damaged.</summary>
+    /// not exist.</summary>
     /// <remarks>It opens the journal, so it must run before the folder's log is converted back, and while nobody holds its lock.</remarks>
     /// <exception cref="IOException">The journal is in use, or the disk has failed or is full.</exception>
-    /// <exception cref="InvalidDataException">The journal is too corrupt to be opened.</exception>
+    /// <exception cref="InvalidDataException">The journal is damaged. Nothing has been changed.</exception>
     public static void Downgrade(ILogFileSystem files, string folder)
     {
-        DowngradeVoters(files, Path.Combine(Path.GetDirectoryName(folder)!, VotersFile.FileName));
         var state = VoterFile.State(files, folder);
         var snapshot = VoterFile.Snapshot(files, folder);
-        if (!state.Exists && !snapshot.Exists) return;
-        if (!files.FileExists(Path.Combine(folder, VoterFile.StateName)))
+        var hasFiles = state.Exists || snapshot.Exists;
+        if (hasFiles && !files.FileExists(Path.Combine(folder, VoterFile.StateName)))
         {
             using var store = VoterStore.Open(files, folder, static () => 0, NullLogger.Instance);
             if (store.Load() is { } stored)
@@ -58,6 +57,8 @@ internal static class OldVoterFiles
                 Write(files, folder, stored);
             }
         }
+        DowngradeVoters(files, Path.Combine(Path.GetDirectoryName(folder)!, VotersFile.FileName));
+        if (!hasFiles) return;
         snapshot.Delete();
         state.Delete();
         files.FlushDirectory(folder);
@@ -138,12 +139,12 @@ internal static class OldVoterFiles
 
     private static void Write(ILogFileSystem files, string folder, StoredVoter stored)
     {
+        var meta = IntactMeta(stored) ?? throw new InvalidDataException(
+            $"Can't downgrade: the controller's journal in '{folder}' is corrupt or incomplete. Start this release, wait for the repair, "
+            + "and try again.");
         if (stored.Snapshot is { } snapshot) Write(files, Path.Combine(folder, VoterFile.SnapshotName), snapshot.Write);
         WriteMark(files, Path.Combine(folder, MarkName), stored.LogEnd);
-        var path = Path.Combine(folder, VoterFile.StateName);
-        // The old state can't say that something is missing, so that release must find it corrupt.
-        if (IntactMeta(stored) is { } meta) Write(files, path, wire => VoterMeta.Codec.Write(wire, meta with { Outline = null }));
-        else WholeFile.Write(files, path, [], durable: true);
+        Write(files, Path.Combine(folder, VoterFile.StateName), wire => VoterMeta.Codec.Write(wire, meta with { Outline = null }));
     }
 
     /// <returns>Null if the voter has lost anything.</returns>

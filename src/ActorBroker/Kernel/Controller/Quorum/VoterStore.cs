@@ -167,6 +167,8 @@ internal sealed class VoterStore : IDisposable
         Check(_state, new VoterEffect.SaveMeta(voter.Meta));
         if (voter.Snapshot is { IsCorrupt: false } snapshot) Check(_snapshot, new VoterEffect.SaveSnapshot(snapshot));
         VerifyLog();
+        _log.Rebuild();
+        _directory.Superblock.Rewrite();
         var entries = voter.Entries;
         // Repairs go in the order of the offsets, so those after an entry that the voter lacks must wait for the leader.
         ImmutableArray<QuorumEntry> intact = [.. entries.TakeWhile(entry => !entry.IsCorrupt)];

@@ -1,0 +1,58 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Recovery;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Unit.Journal.Support;
+
+namespace ActorBroker.Tests.Unit.Journal.Recovery;
+
+/// <summary>What a crash leaves behind must not count as corruption, which may need an operator.</summary>
+public sealed class LeftoverTests
+{
+    private static readonly int BatchBytes = TestBatch.Of(1).Length;
+
+    private readonly TestDisk _disk = new();
+
+    [Theory]
+    [InlineData(5, SegmentName.Log)]
+    [InlineData(0, SegmentName.Frames)]
+    public void An_unlisted_file_after_the_end_does_not_extend_the_log(int serial, string suffix)
+    {
+        using (var written = _disk.Open()) written.AppendMany(3);
+        _disk.Files.WriteAll(Path.Combine(TestDisk.Folder, SegmentName.Of(new SegmentId(new(200), serial), suffix)), []);
+
+        using var log = _disk.Open();
+
+        AssertEndsIntactAt(log, 3);
+    }
+
+    [Fact]
+    public void A_torn_write_is_still_torn_after_a_recovery_that_has_not_finished()
+    {
+        TearSecondOfThree();
+        _disk.Files.Watch = call =>
+        {
+            if (call.Kind == FileCallKind.Truncate && call.Path == _disk.PathOf(0)) throw new IOException("Input/output error", 5);
+        };
+        Assert.Throws<LogStorageException>(() => _disk.Open());
+        _disk.Files.Watch = null;
+
+        using var log = _disk.Open();
+
+        AssertEndsIntactAt(log, 1);
+    }
+
+    private static void AssertEndsIntactAt(PartitionLog log, long end)
+    {
+        Assert.Equal(end, log.LogEndOffset.Value);
+        Assert.Empty(log.Damage.Ranges);
+    }
+
+    private void TearSecondOfThree()
+    {
+        using (var written = _disk.Open()) written.AppendMany(3);
+        using (var segment = _disk.Files.Open(_disk.PathOf(0), LogFileMode.OpenExisting)) segment.Write(new byte[BatchBytes], BatchBytes);
+        _disk.Reboot();
+    }
+}
