@@ -38,8 +38,9 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         }
     }
 
+    /// <param name="voters">The present voters. The journal of a former voter is not a copy.</param>
     /// <param name="apply">Applies the edit.</param>
-    public void JudgeDamage(SimulatedBroker victim, DiskEdit edit, Action apply)
+    public void JudgeDamage(SimulatedBroker victim, DiskEdit edit, IEnumerable<SimulatedBroker> voters, Action apply)
     {
         var paths = edit.Paths.Where(DiskFiles.IsInJournal).ToList();
         var before = EntriesOf(victim);
@@ -49,7 +50,7 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         var voter = _impaired[victim];
         var lost = before.Except(EntriesOf(victim)).ToList();
         voter.LostEntries.UnionWith(lost);
-        voter.HasLostLastCopy |= lost.Except(brokers.SelectMany(EntriesOf)).Any();
+        voter.HasLostLastCopy |= lost.Except(voters.SelectMany(EntriesOf)).Any();
         voter.HasLostState |= !paths.TrueForAll(DiskFiles.IsSegment);
         voter.IsWiped |= edit.Effect == EditEffect.Wipes;
         if (edit.Effect == EditEffect.Corrupts && lost.Count == 0)

@@ -67,7 +67,8 @@ internal sealed class StorageOracle
         Census(CensusCause.Brokers);
         var segments = edit.Paths.Distinct().Where(path => edit.Effect == EditEffect.Corrupts && DiskFiles.IsSegment(path))
             .ToDictionary(path => path, path => HeldIn(victim, path));
-        Journal.JudgeDamage(victim, edit, () => edit.Apply(victim.Disk));
+        var voters = _brokers.Where(broker => Metadata.Voters.Voters.Any(voter => voter.Id == broker.Id));
+        Journal.JudgeDamage(victim, edit, voters, () => edit.Apply(victim.Disk));
         // Another file that has the same batches is a leftover of a compaction or a repair.
         foreach (var batch in segments.SelectMany(before => before.Value.Except(HeldIn(victim, before.Key))).ToList())
             batch.Copies.Accidental.Add(victim.Id);
