@@ -33,7 +33,7 @@ internal static class LogTruncating
         {
             var old = log.Segments;
             var folder = quarantines ? BeginQuarantine(log, log.LogStartOffset, nowMs) : null;
-            if (log.HasFolder) Commit(log, old.UpTo(1), log.LogStartOffset);
+            if (old.All.Any(segment => segment.HasFiles)) Commit(log, old.UpTo(1), log.LogStartOffset);
             Delete(log, old.All, nowMs, folder);
             log.Transactions.Snapshots.DeleteAbove(Offset.None);
             if (log.HasFolder) log.Files.FlushDirectory(log.Directory);
@@ -42,8 +42,11 @@ internal static class LogTruncating
             log.HighWatermark = offset;
             log.Damage.ClearStale();
             log.Epochs = log.Epochs.TruncatedTo(Offset.Zero);
-            Commit(log, log.Segments, offset);
-            log.Segments.Active.CreateFiles();
+            log.UnlessDiskIsFull(() => // The next append does both.
+            {
+                Commit(log, log.Segments, offset);
+                log.Segments.Active.CreateFiles();
+            });
         });
 
         /// <summary>Removes all bytes after the batches that end at or before an offset of the log.</summary>

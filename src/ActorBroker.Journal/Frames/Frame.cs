@@ -101,7 +101,12 @@ internal struct Frame
     {
         var between = after with
         {
-            Kind = FrameKind.Summary, Count = 1, Start = before.End, End = after.Start, From = before.To, To = after.From,
+            Kind = FrameKind.Summary,
+            Count = 1,
+            Start = before.End,
+            End = after.Start,
+            From = before.To,
+            To = after.From,
             DigestBefore = before.Digest,
         };
         between._tags[0] = after.DigestBefore - between.DigestBefore;

@@ -15,7 +15,11 @@ public sealed class CrashPointTests
 {
     private static readonly LogConfig Config = new()
     {
-        SegmentBytes = 600, FlushMessages = 1, FileDeleteDelayMs = 0, RetentionMs = -1, MinCleanableDirtyRatio = 0,
+        SegmentBytes = 600,
+        FlushMessages = 1,
+        FileDeleteDelayMs = 0,
+        RetentionMs = -1,
+        MinCleanableDirtyRatio = 0,
     };
 
     public enum Change

@@ -7,7 +7,7 @@ using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Recovery;
 
-/// <summary>What a crash leaves behind must not count as corruption, which may need an operator.</summary>
+/// <summary>What a crash or a full disk leaves behind must not count as corruption, which may need an operator.</summary>
 public sealed class LeftoverTests
 {
     private static readonly int BatchBytes = TestBatch.Of(1).Length;
@@ -41,6 +41,24 @@ public sealed class LeftoverTests
         using var log = _disk.Open();
 
         AssertEndsIntactAt(log, 1);
+    }
+
+    [Fact]
+    public void A_log_without_files_can_be_reset_on_a_full_disk()
+    {
+        using (var reset = _disk.Open())
+        {
+            _disk.Files.FreeBytes = 0;
+            reset.ResetTo(new(50), TestBatch.Time);
+            reset.ResetTo(new(100), TestBatch.Time);
+            _disk.Files.FreeBytes = long.MaxValue;
+            reset.Append(TestBatch.Of(1));
+        }
+
+        using var log = _disk.Open();
+
+        Assert.Equal(100, log.LogStartOffset.Value);
+        AssertEndsIntactAt(log, 101);
     }
 
     private static void AssertEndsIntactAt(PartitionLog log, long end)
