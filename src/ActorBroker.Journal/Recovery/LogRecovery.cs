@@ -271,11 +271,9 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             for (var isFound = true; isFound;)
             {
                 isFound = walk.MoveNext();
-                if (!walk.Gap.IsEmpty && !IsCorruption(segment, walk.Gap, isFollowed: isFound))
-                {
-                    RejectUnreadable(segment, walk);
-                    return end;
-                }
+                var isEnd = !walk.Gap.IsEmpty && !IsCorruption(segment, walk.Gap, isFollowed: isFound);
+                if (isEnd || !(isFound || walk.Gap.IsEmpty)) RejectUnreadable(segment, walk);
+                if (isEnd) return end;
                 _damage.Add(walk.Gap);
                 end = isFound ? walk.NextOffset : segment.EndOffset;
             }
