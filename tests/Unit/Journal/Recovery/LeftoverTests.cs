@@ -44,6 +44,36 @@ public sealed class LeftoverTests
     }
 
     [Fact]
+    public void A_power_cut_at_any_step_of_cached_writes_leaves_no_corruption()
+    {
+        var config = new LogConfig { SegmentBytes = 500 };
+        for (var seed = 0; seed < 5000; seed++)
+        {
+            var (disk, random) = (new TestDisk(), new Random(seed));
+            using (var written = disk.Open(config))
+            {
+                var steps = random.Next(200);
+                PendingFlush? flush = null;
+                disk.Files.PowerFails = () => steps-- == 0;
+                for (var i = 0; i < 40; i++)
+                {
+                    written.Append(TestBatch.Of(1));
+                    if (random.Next(4) > 0) continue;
+                    flush?.Run();
+                    if (flush is not null) written.CompleteFlush(flush, TestBatch.Time);
+                    flush = written.Flushes.IsDue(TestBatch.Time) ? written.BeginFlush() : null;
+                }
+            }
+            disk.Files.CutPower(random);
+
+            using var log = disk.Open(config);
+
+            Assert.True(log.Damage is { Ranges.IsEmpty: true, LostTail: null }, $"{seed}: {string.Join(' ', log.Damage.Ranges)}");
+            Assert.Equal(log.LogEndOffset.Value, log.ReadAll().Count);
+        }
+    }
+
+    [Fact]
     public void A_log_without_files_can_be_reset_on_a_full_disk()
     {
         using (var reset = _disk.Open())
