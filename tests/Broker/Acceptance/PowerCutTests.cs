@@ -95,9 +95,11 @@ public sealed class PowerCutTests : AcceptanceTest
         await Client.CreateAsync("t", 1, ("write.caching", "true"), ("segment.bytes", "1000"), ("index.interval.bytes", "100"));
         for (var i = 0; i < 100; i++) await Client.ProduceAsync("t", 0, $"{i}");
         await CutPowerAsync(new Random(seed));
-        var left = await Client.ReadValuesAsync("t", 0);
-        Assert.Equal(Enumerable.Range(0, left.Count).Select(i => $"{i}"), left);
-        Assert.Equal(left.Count, await Client.ProduceAsync("t", 0, "next"));
+        // If the log knows that committed records are missing, it leads only after the controller has recorded the loss.
+        await UntilAsync(async () => (await Client.TryProduceAsync("t", 0, TestBatch.Of("next"))).ErrorCode is ErrorCode.None);
+        var left = await Client.ReadAsync("t", 0);
+        Assert.Equal(Enumerable.Range(0, left.Count - 1).Select(i => $"{i}").Append("next"), left.Select(record => record.Value));
+        Assert.Equal(left.Count - 1, left[^1].Offset);
     }
 
     /// <summary>A power cut can lose all records that are only in the page cache.</summary>
