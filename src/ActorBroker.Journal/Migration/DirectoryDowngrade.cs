@@ -51,7 +51,7 @@ internal sealed class DirectoryDowngrade : IDisposable
         {
             return new(files, directory, logger, held);
         }
-        catch
+        catch // The directory must be unlocked for the next attempt.
         {
             held.Dispose();
             throw;

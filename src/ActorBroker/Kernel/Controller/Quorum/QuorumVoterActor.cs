@@ -15,8 +15,8 @@ internal sealed record VoterParts(
     BrokerId Self, ILogFileSystem Files, string Folder, Func<UInt128> NewDisk, QuorumLimits Limits, TimeProvider Time,
     ILogger Log)
 {
-    /// <summary>Is called when the journal can't be opened, or is damaged. It is set only if there is no other voter, so that nobody could
-    /// repair or replace the journal.</summary>
+    /// <summary>Called when the journal is damaged or can't be opened. Set only for a sole voter, which has no peer to repair or replace
+    /// its journal.</summary>
     public Action<Exception>? OpenFailed { get; init; }
 
     /// <summary>Receives the voters of the log. It is null if the broker has no cluster.</summary>
