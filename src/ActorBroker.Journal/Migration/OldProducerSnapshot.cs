@@ -21,29 +21,12 @@ internal static class OldProducerSnapshot
         var wire = new WireReader(bytes.AsSpan());
         if (bytes.Length < BodyAt + sizeof(int) || wire.Int16() != Version) return null;
         if ((uint)wire.Int32() != Crc32C.Compute(bytes.AsSpan(BodyAt)) || (long)wire.Int32() * EntryBytes != wire.Remaining) return null;
-        var entries = new ProducerSnapshotEntry[wire.Remaining / EntryBytes];
-        foreach (ref var entry in entries.AsSpan())
-            entry = new(wire.Int64(), wire.Int16(), wire.Int32(), wire.Offset(), wire.Int32(), wire.Int64(), wire.Int32(), wire.Offset());
-        return entries;
+        return ProducerSnapshot.ReadEntries(bytes.AsSpan(BodyAt));
     }
 
     public static void Write(LogPlace place, Offset offset, ProducerSnapshotEntry[] entries)
     {
-        var body = WireWriter.ToBytes(wire =>
-        {
-            wire.Int32(entries.Length);
-            foreach (var entry in entries)
-            {
-                wire.Int64(entry.ProducerId);
-                wire.Int16(entry.ProducerEpoch);
-                wire.Int32(entry.LastSequence);
-                wire.Offset(entry.LastOffset);
-                wire.Int32(entry.OffsetDelta);
-                wire.Int64(entry.TimestampMs);
-                wire.Int32(entry.CoordinatorEpoch);
-                wire.Offset(entry.OpenTransaction);
-            }
-        });
+        var body = WireWriter.ToBytes(wire => ProducerSnapshot.WriteEntries(wire, entries));
         SmallFiles.WriteBytes(place.Files, PathOf(place, offset), WireWriter.ToBytes(wire =>
         {
             wire.Int16(Version);

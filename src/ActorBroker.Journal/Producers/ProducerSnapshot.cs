@@ -22,21 +22,7 @@ internal static class ProducerSnapshot
 
     public static void Write(LogPlace place, Offset offset, IReadOnlyList<ProducerSnapshotEntry> entries)
     {
-        var bytes = Envelope.Wrap(EnvelopeKind.Producers, Envelope.Salt(place.Salt, offset.Value), wire =>
-        {
-            wire.Int32(entries.Count);
-            foreach (var entry in entries)
-            {
-                wire.Int64(entry.ProducerId);
-                wire.Int16(entry.ProducerEpoch);
-                wire.Int32(entry.LastSequence);
-                wire.Offset(entry.LastOffset);
-                wire.Int32(entry.OffsetDelta);
-                wire.Int64(entry.TimestampMs);
-                wire.Int32(entry.CoordinatorEpoch);
-                wire.Offset(entry.OpenTransaction);
-            }
-        });
+        var bytes = Envelope.Wrap(EnvelopeKind.Producers, Envelope.Salt(place.Salt, offset.Value), wire => WriteEntries(wire, entries));
         WholeFile.Write(place.Files, PathOf(place, offset), bytes, durable: false);
     }
 
@@ -44,8 +30,29 @@ internal static class ProducerSnapshot
     public static ProducerSnapshotEntry[]? Read(LogPlace place, Offset offset)
     {
         var salt = Envelope.Salt(place.Salt, offset.Value);
-        if (Envelope.Read(place.Files, PathOf(place, offset), EnvelopeKind.Producers, salt) is not { } bytes) return null;
-        var wire = new WireReader(bytes.AsSpan());
+        return Envelope.Read(place.Files, PathOf(place, offset), EnvelopeKind.Producers, salt) is { } bytes ? ReadEntries(bytes) : null;
+    }
+
+    /// <summary>Writes the count and the entries, which have the same layout in the snapshots of earlier releases.</summary>
+    public static void WriteEntries(WireWriter wire, IReadOnlyList<ProducerSnapshotEntry> entries)
+    {
+        wire.Int32(entries.Count);
+        foreach (var entry in entries)
+        {
+            wire.Int64(entry.ProducerId);
+            wire.Int16(entry.ProducerEpoch);
+            wire.Int32(entry.LastSequence);
+            wire.Offset(entry.LastOffset);
+            wire.Int32(entry.OffsetDelta);
+            wire.Int64(entry.TimestampMs);
+            wire.Int32(entry.CoordinatorEpoch);
+            wire.Offset(entry.OpenTransaction);
+        }
+    }
+
+    public static ProducerSnapshotEntry[] ReadEntries(ReadOnlySpan<byte> bytes)
+    {
+        var wire = new WireReader(bytes);
         var entries = new ProducerSnapshotEntry[wire.Int32()];
         foreach (ref var entry in entries.AsSpan())
             entry = new(wire.Int64(), wire.Int16(), wire.Int32(), wire.Offset(), wire.Int32(), wire.Int64(), wire.Int32(), wire.Offset());
