@@ -88,7 +88,14 @@ public sealed class BrokerClusterTests
 
         await Task.WhenAll(cluster.StartOneAsync(2), cluster.StartOneAsync(3)).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Topic("t")!.Partitions[0].Leader is { Value: 2 or 3 });
-        await ProduceAsync(cluster, "after");
+        using (var leader = await LeaderAsync(cluster))
+        {
+            // The leader is alone in the ISR until the other broker has fetched from it.
+            var error = ErrorCode.None;
+            await UntilAsync(async () =>
+                (error = await leader.ErrorOfProduceAsync("t", 0, TestBatch.Of("after"))) != ErrorCode.NotEnoughReplicas);
+            Assert.Equal(ErrorCode.None, error);
+        }
         await cluster.StartOneAsync(1).WaitAsync(BrokerCluster.MaxWait);
         await cluster.UntilAsync(image => image.Brokers.Values.All(b => b.IsActive));
         using var client = await LeaderAsync(cluster);
