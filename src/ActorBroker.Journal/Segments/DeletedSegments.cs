@@ -7,10 +7,10 @@ namespace ActorBroker.Journal.Segments;
 /// call the methods.</summary>
 internal sealed class DeletedSegments(ILogger logger)
 {
-    private readonly List<(LogSegment Segment, long UnlinkAtMs)> _waiting = [];
+    private readonly Dictionary<SegmentId, (LogSegment Segment, long UnlinkAtMs)> _waiting = [];
     private long _nextUnlinkMs = long.MaxValue;
 
-    /// <summary>The earliest time at which files are due. Any thread may read it.</summary>
+    /// <summary>No files are due before this time. Any thread may read it.</summary>
     public long NextUnlinkMs => Volatile.Read(ref _nextUnlinkMs);
 
     /// <summary>Renames the files of a segment, so that another one can have their names.</summary>
@@ -18,9 +18,10 @@ internal sealed class DeletedSegments(ILogger logger)
     /// <exception cref="IOException">The files are removed later all the same.</exception>
     public void Add(LogSegment segment, long nowMs, long delayMs, string? quarantine = null)
     {
-        Unlink(deleted => deleted.Segment.Id == segment.Id); // The segment needs these names.
-        _waiting.Add((segment, nowMs + Math.Min(delayMs, long.MaxValue - nowMs)));
-        Volatile.Write(ref _nextUnlinkMs, Math.Min(_nextUnlinkMs, _waiting[^1].UnlinkAtMs));
+        if (_waiting.TryGetValue(segment.Id, out var earlier)) earlier.Segment.Unlink(); // The segment needs these names.
+        var unlinkAtMs = nowMs + Math.Min(delayMs, long.MaxValue - nowMs);
+        _waiting[segment.Id] = (segment, unlinkAtMs);
+        Volatile.Write(ref _nextUnlinkMs, Math.Min(_nextUnlinkMs, unlinkAtMs));
         segment.RenameToDeleted(quarantine);
     }
 
@@ -34,16 +35,13 @@ internal sealed class DeletedSegments(ILogger logger)
     /// <summary>Removes the files whose delay has passed, unless a reader or another process still uses them.</summary>
     public void UnlinkDue(long nowMs)
     {
-        foreach (var due in _waiting.FindAll(deleted => deleted.UnlinkAtMs <= nowMs && !deleted.Segment.IsInUse))
-            UnlessInUse(due.Segment, () => Unlink(deleted => deleted == due));
-    }
-
-    private void Unlink(Predicate<(LogSegment Segment, long UnlinkAtMs)> condition)
-    {
-        if (_waiting.FindIndex(condition) is not (>= 0 and var index)) return;
-        _waiting[index].Segment.Unlink();
-        _waiting.RemoveAt(index);
-        Volatile.Write(ref _nextUnlinkMs, _waiting.Count > 0 ? _waiting.Min(deleted => deleted.UnlinkAtMs) : long.MaxValue);
+        foreach (var (segment, _) in _waiting.Values.Where(deleted => deleted.UnlinkAtMs <= nowMs && !deleted.Segment.IsInUse).ToList())
+            UnlessInUse(segment, () =>
+            {
+                segment.Unlink();
+                _waiting.Remove(segment.Id);
+            });
+        Volatile.Write(ref _nextUnlinkMs, _waiting.Count > 0 ? _waiting.Values.Min(deleted => deleted.UnlinkAtMs) : long.MaxValue);
     }
 
     private void UnlessInUse(LogSegment segment, Action change)
