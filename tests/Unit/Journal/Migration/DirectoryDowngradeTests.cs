@@ -4,6 +4,8 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Migration;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
 using static ActorBroker.Tests.Unit.Journal.Migration.ConvertedDirectory;
 
@@ -122,6 +124,29 @@ public sealed class DirectoryDowngradeTests
             _current.Files.FlipBit(path, (8L * _current.Files.ReadAll(path).Length) - 1);
         _current.Downgrade();
         Assert.Equal(FilesOf(Old()), FilesOf(_current));
+    }
+
+    [Fact]
+    public void A_closed_segment_that_ends_in_a_gap_gets_an_empty_batch_for_it()
+    {
+        var follower = new TopicPartition("follower", 0);
+        var directory = _current.Open();
+        var log = directory.OpenLog(follower, Id, new() { SegmentBytes = 1500, CleanupCompact = true }, TestBatch.Time);
+        foreach (var offset in (long[])[0, 1000])
+        {
+            var options = new RecordBatchOptions { BaseOffset = new(offset), LeaderEpoch = Epoch.Zero };
+            Assert.True(log.TryStageFromLeader(CompactionKit.Batch(options, ("a", "1")), TestBatch.Time));
+            log.WriteStaged(TestBatch.Time);
+        }
+        log.TruncateTo(new(500), TestBatch.Time);
+        log.Append(CompactionKit.Batch(("a", new string('v', 1400))));
+        var (bytes, end) = ((int)log.Segments.All[0].SizeBytes, log.Segments.All[0].EndOffset);
+        directory.Close(clean: true);
+        Assert.Equal(500, end.Value);
+
+        _current.Downgrade();
+
+        Assert.Equal(RecordBatchHeader.EmptyBatch(new(1), end, Epoch.Zero), _current.Files.ReadAll(PathOf(follower, 0))[bytes..]);
     }
 
     [Fact]

@@ -33,6 +33,26 @@ public sealed class StorageFailureTests
         Assert.False(log.IsOffline);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_full_disk_at_the_mark_fails_the_flush_only_if_the_log_relies_on_its_mark(bool flushesMark)
+    {
+        using var log = _disk.Open(new() { FlushesMark = flushesMark });
+        log.AppendMany(3);
+        var flush = log.BeginFlush();
+        _disk.Files.Watch = call =>
+        {
+            if (call is { Kind: FileCallKind.Write, Position: 0 } && call.Path.EndsWith(SegmentName.Frames, StringComparison.Ordinal))
+                throw new IOException("No space left on device", 28);
+        };
+
+        Assert.Equal(flushesMark, Record.Exception(flush.Run) is LogStorageException);
+
+        log.CompleteFlush(flush, TestBatch.Time);
+        Assert.Equal((flushesMark, flushesMark ? 0 : 3), (log.IsOffline, log.RecoveryPoint.Value));
+    }
+
     [Fact]
     public void When_the_disk_has_space_again_the_torn_tail_is_truncated_and_appends_succeed()
     {
