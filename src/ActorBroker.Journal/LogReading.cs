@@ -25,12 +25,13 @@ internal static class LogReading
     /// <param name="skipsResets">Whether the skipped batches may include a producer reset. Streams and mirrors must see that batch, or
     /// they would mistake its offset for a lost record.</param>
     /// <param name="nowMs">With a time, only the headers of large batches that have just been written are checked.</param>
+    /// <param name="verified">The same goes for the batches that another search has just found.</param>
     /// <returns>False if the offset is before the log's start or after its end.</returns>
     /// <exception cref="IOException">The disk can't be read.</exception>
     /// <exception cref="LogStorageException">The offset is corrupt or missing.</exception>
     public static bool TryRead(
         this PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, out LogRange range, bool skipsEmpty = false,
-        bool skipsResets = false, long? nowMs = null)
+        bool skipsResets = false, long? nowMs = null, VerifiedBytes verified = default)
     {
         while (true)
         {
@@ -38,7 +39,7 @@ internal static class LogReading
             var isInRange = from >= log.LogStartOffset && from <= log.LogEndOffset;
             try
             {
-                var search = new RangeSearch(log, from, upTo, maxBytes, minOneBatch, nowMs);
+                var search = new RangeSearch(log, from, upTo, maxBytes, minOneBatch, nowMs, verified);
                 range = (isInRange ? search.Find(version.Segments, skipsEmpty, skipsResets) : null) ?? LogRange.Empty(from);
                 return isInRange;
             }
@@ -54,14 +55,14 @@ internal static class LogReading
     /// <inheritdoc cref="TryRead"/>
     public static bool TryReadCommitted(
         this PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, out LogRange range,
-        out IReadOnlyList<AbortedTransaction> aborted, bool skipsResets = false, long? nowMs = null)
+        out IReadOnlyList<AbortedTransaction> aborted, bool skipsResets = false, long? nowMs = null, VerifiedBytes verified = default)
     {
         while (true)
         {
             var version = VersionOf(log);
             var isStale = log.Damage.IsStale;
             aborted = [];
-            if (!log.TryRead(from, upTo, maxBytes, minOneBatch, out range, skipsEmpty: true, skipsResets, nowMs)) return false;
+            if (!log.TryRead(from, upTo, maxBytes, minOneBatch, out range, skipsEmpty: true, skipsResets, nowMs, verified)) return false;
             if (!range.HasTransactions) return true;
             try
             {

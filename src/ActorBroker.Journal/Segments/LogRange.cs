@@ -60,6 +60,12 @@ internal sealed class LogRange : IDisposable
     /// <summary>True if a batch belongs to a transaction.</summary>
     public bool HasTransactions { get; init; }
 
+    /// <summary>True if a large batch is so old that it had to be verified, now or just before.</summary>
+    public bool IsBacklog { get; init; }
+
+    /// <summary>Saves a repeated search from verifying these records again.</summary>
+    public VerifiedBytes Verified { get; init; }
+
     /// <summary>Samples of the bytes are in the page cache, so reading probably does not wait for the disk.</summary>
     public bool IsInMemory => IsEmpty || File.IsCached(Position, LengthBytes);
 

@@ -6,12 +6,9 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Segments;
 
 /// <summary>Finds and verifies the batches of one <see cref="LogReading.TryRead"/>.</summary>
-internal readonly struct RangeSearch(PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, long? nowMs)
+internal readonly struct RangeSearch(
+    PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, long? nowMs, VerifiedBytes verified)
 {
-    /// <summary>For this long after a write, cached records are the ones that this process wrote. Later they may have been evicted, and
-    /// loaded again from a faulty disk by anyone.</summary>
-    private const long FreshMs = 1000;
-
     /// <returns>Null if there are no batches, or none that fit.</returns>
     /// <exception cref="LogStorageException">The first batch is corrupt or missing.</exception>
     public LogRange? Find(SegmentList segments, bool skipsEmpty, bool skipsResets)
@@ -60,8 +57,9 @@ internal readonly struct RangeSearch(PartitionLog log, Offset from, Offset upTo,
             if (header.NextOffset <= from) continue;
             var lengthBytes = batches.EndPosition - (found.IsEmpty ? batches.Position : found.Position);
             if (header.LastOffset >= upTo || (lengthBytes > maxBytes && !(found.IsEmpty && minOneBatch))) break;
-            var isFresh = batches.Position >= segment.WrittenFrom
-                && Math.Abs((freshAtMs - batches.Frame.WrittenMs) ?? long.MaxValue) <= FreshMs;
+            var written = new VerifiedBytes(segment, segment.WrittenFrom, long.MaxValue, batches.Frame.WrittenMs);
+            var isNew = Covers(written, segment, batches, freshAtMs);
+            var isFresh = isNew || Covers(verified, segment, batches, freshAtMs);
             if (header.LastOffset >= bound || (!isFresh && !batches.HasIntactPayload()))
             {
                 log.Verify(header.BaseOffset);
@@ -74,7 +72,9 @@ internal readonly struct RangeSearch(PartitionLog log, Offset from, Offset upTo,
             found.HasRecords |= header.RecordCount > 0;
             found.HasResets |= header.ResetsProducers;
             found.HasTransactions |= header.Attributes.IsTransactional;
-            found.IsUnchecked |= isFresh && !batches.IsPayloadChecked;
+            if (batches.IsPayloadChecked) continue;
+            found.IsBacklog |= !isNew;
+            if (isFresh) found.TrustedSinceMs = Math.Min(found.TrustedSinceMs ?? long.MaxValue, isNew ? written.AtMs : verified.AtMs);
         }
         isSkippable = !found.HasRecords && (skipsResets || !found.HasResets);
         if (found.IsEmpty) return null;
@@ -82,11 +82,18 @@ internal readonly struct RangeSearch(PartitionLog log, Offset from, Offset upTo,
         {
             HasRecords = found.HasRecords,
             HasTransactions = found.HasTransactions,
+            IsBacklog = found.IsBacklog,
+            Verified = (found.TrustedSinceMs ?? nowMs) is { } atMs
+                ? new(segment, found.Position, found.Position + found.LengthBytes, atMs)
+                : default,
         };
-        if (!found.IsUnchecked || range.IsInMemory) return range;
+        if (found.TrustedSinceMs is null || range.IsInMemory) return range;
         range.Dispose();
         return Find(segment, corrupt, skipsResets, freshAtMs: null, out hasMore, out isSkippable);
     }
+
+    private static bool Covers(in VerifiedBytes bytes, LogSegment segment, BatchWalk batch, long? nowMs) =>
+        nowMs is { } now && bytes.Covers(segment, batch.Position, batch.EndPosition, now);
 
     private struct Found
     {
@@ -97,9 +104,10 @@ internal readonly struct RangeSearch(PartitionLog log, Offset from, Offset upTo,
         public bool HasRecords;
         public bool HasResets;
         public bool HasTransactions;
+        public bool IsBacklog;
 
-        /// <summary>True if the records of a batch were not read.</summary>
-        public bool IsUnchecked;
+        /// <summary>The earliest time at which a batch was written or verified whose records were not read now, or null.</summary>
+        public long? TrustedSinceMs;
 
         public readonly bool IsEmpty => LengthBytes == 0;
     }

@@ -42,6 +42,32 @@ public sealed class DiskWaitTests : ReplicaTest
     }
 
     [Fact]
+    public async Task A_backlog_that_is_read_ahead_is_sent_up_to_its_first_corrupt_batch()
+    {
+        var replica = await AssignAsync();
+        for (var i = 0; i < 5; i++) await Append(replica, TestAppend.Of(1, valueBytes: BatchBytes));
+        Logs.Disk.FlipBit(Logs.Opened.Single().Segments.Active.Path, 8 * ((3 * BatchBytes) + (BatchBytes / 2)));
+        await Task.Delay(TimeSpan.FromMilliseconds(VerifiedBytes.FreshMs + 100));
+        var isCold = true;
+        Logs.Disk.WatchReads(_ =>
+        {
+            if (isCold) DiskWaits.ThrowIfRefused();
+            isCold = false;
+        });
+
+        List<(ErrorCode, long?)> responses = [];
+        for (var offset = 0; offset < 4; offset++)
+        {
+            var read = TestRead.At(offset);
+            read.MaxBytes = BatchBytes + 1000;
+            responses.Add(((await Read(replica, read)).Error, read.Range?.EndOffset.Value));
+            read.Release();
+        }
+
+        Assert.Equal([(ErrorCode.None, 1), (ErrorCode.None, 2), (ErrorCode.None, 3), (ErrorCode.KafkaStorageError, null)], responses);
+    }
+
+    [Fact]
     public async Task A_read_that_waited_for_the_disk_is_refused_if_the_leader_epoch_has_ended_meanwhile()
     {
         var replica = await AssignAsync();

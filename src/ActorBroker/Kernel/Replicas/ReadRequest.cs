@@ -120,6 +120,9 @@ internal abstract class ReadRequest
     /// <summary>True if a thread of the disk has read the records into the page cache, and has sent this request again.</summary>
     internal bool IsLoaded { get; set; }
 
+    /// <summary>The bytes that were verified on that thread.</summary>
+    internal VerifiedBytes Verified { get; set; }
+
     /// <summary>True if the batches must be verified even if this process has just written them.</summary>
     internal bool Distrusts { get; set; }
 

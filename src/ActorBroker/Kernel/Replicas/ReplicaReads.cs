@@ -16,7 +16,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
 {
     private readonly TicketTable<ReadRequest> _delayed = new();
     private readonly ReplicaDisk _disk = disk;
-    private readonly ReadAhead _ahead = new(disk);
+    private readonly ReadAhead _ahead = new(environment, disk);
 
     /// <summary>The delayed fetches of followers that found nothing, and have had no news since.</summary>
     private readonly List<ReadRequest> _idleFollowers = [];
@@ -160,7 +160,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         try
         {
             if (read.LoadFailure is { } failure) ExceptionDispatchInfo.Throw(failure);
-            if (Search(PartitionLog, read, upTo) is not var (from, range, aborted)) return ErrorCode.OffsetOutOfRange;
+            var verified = read.IsLoaded ? read.Verified : _ahead.VerifiedFrom(read.From);
+            if (Search(PartitionLog, read, upTo, verified) is not var (from, range, aborted)) return ErrorCode.OffsetOutOfRange;
             read.From = from;
             // A coordinator's replay ignores the limit of file handles, because all its clients wait for it.
             if (!read.ToLogEnd && range.Handle is { } file && !environment.Handles.AllowsFetch(file))
@@ -193,31 +194,37 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         return ErrorCode.None;
     }
 
-    /// <returns>False if the records or their indexes are not in the page cache. The replica then receives the request again.</returns>
+    /// <returns>False if the records or their indexes are not in the page cache, or are being verified. The replica then
+    /// receives the request again.</returns>
     private bool TryFind(ReplicaState state, ReadRequest read, Offset upTo, out ErrorCode error)
     {
         try
         {
-            // The second attempt may wait, so that a request ends even if memory is short.
-            using (DiskWaits.Refuse(!read.IsLoaded)) error = Find(state, read, upTo);
-            return true;
+            if (read.IsLoaded || !_ahead.IsLoading(read.From))
+            {
+                // The second attempt may wait, so that a request ends even if memory is short.
+                using (DiskWaits.Refuse(!read.IsLoaded)) error = Find(state, read, upTo);
+                return true;
+            }
         }
         catch (WouldWaitException)
         {
-            LoadAndRepeat(PartitionLog, read, read.OnlyCommitted ? PartitionLog.LastStableOffset(upTo) : upTo);
-            error = ErrorCode.None;
-            return false;
+            // A thread of the disk goes first.
         }
+        LoadAndRepeat(PartitionLog, read, read.OnlyCommitted ? PartitionLog.LastStableOffset(upTo) : upTo);
+        error = ErrorCode.None;
+        return false;
     }
 
     /// <summary>Searches on a thread that may wait for the disk, only to fill the page cache. That thread must not answer, because the
     /// replica may lose its role and truncate its log meanwhile.</summary>
-    private void LoadAndRepeat(PartitionLog log, ReadRequest read, Offset upTo) => _ahead.Schedule(read.From, () =>
+    private void LoadAndRepeat(PartitionLog log, ReadRequest read, Offset upTo) => _ahead.Schedule(read.From, verified =>
     {
         var segments = log.Segments;
         try
         {
-            if (!log.IsClosed) Search(log, read, upTo)?.Range.Dispose();
+            using var range = log.IsClosed ? null : Search(log, read, upTo, verified)?.Range;
+            read.Verified = range?.Verified ?? default;
         }
         catch (Exception e) // The reader needs an answer after any exception.
         {
@@ -232,16 +239,17 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     /// wait.</summary>
     /// <returns>Null if the offset is out of range.</returns>
     private (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Search(
-        PartitionLog log, ReadRequest read, Offset upTo)
+        PartitionLog log, ReadRequest read, Offset upTo, VerifiedBytes verified)
     {
         long? nowMs = read.Distrusts ? null : environment.NowMs;
         var from = read.From;
         IReadOnlyList<AbortedTransaction> aborted = [];
         if (from >= upTo) return (from, LogRange.Empty(from), aborted);
         var isFound = read.OnlyCommitted
-            ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted, read.NeedsRecords, nowMs)
+            ? log.TryReadCommitted(
+                from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted, read.NeedsRecords, nowMs, verified)
             : log.TryRead(
-                from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd, read.NeedsRecords, nowMs);
+                from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd, read.NeedsRecords, nowMs, verified);
         if (isFound && read.NeedsRecords && range is { IsEmpty: false, HasRecords: false } && range.EndOffset == upTo)
         {
             range.Dispose();

@@ -393,6 +393,27 @@ public sealed partial class CorruptionTests
         Assert.Equal(isVerified ? 1 : 3, range.EndOffset.Value);
     }
 
+    [Theory]
+    [InlineData(15_000, 1000, 3)]
+    [InlineData(15_000, 1001, 1)]
+    [InlineData(25_000, 0, 2)]
+    public void A_search_spares_only_the_records_that_another_one_has_just_verified(int flippedByte, long ageMs, long end)
+    {
+        const long VerifiedMs = TestBatch.Time + 5000;
+        using var log = _disk.Open();
+        log.AppendMany(3, valueBytes: 10_000);
+        log.TryRead(Offset.Zero, new(2), int.MaxValue, minOneBatch: true, out var first, nowMs: VerifiedMs);
+        // Passing the bytes on must not make them younger.
+        log.TryRead(
+            Offset.Zero, new(2), int.MaxValue, minOneBatch: true, out var second, nowMs: VerifiedMs + 500, verified: first.Verified);
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * flippedByte);
+
+        log.TryRead(
+            Offset.Zero, new(3), int.MaxValue, minOneBatch: true, out var range, nowMs: VerifiedMs + ageMs, verified: second.Verified);
+
+        Assert.Equal(end, range.EndOffset.Value);
+    }
+
     [Fact]
     public void A_segment_that_can_not_be_read_is_corrupt_and_not_a_failed_disk()
     {
