@@ -48,8 +48,7 @@ internal static class MetaProperties
     }
 
     /// <summary>Returns whether the file has the version of a directory with a superblock.</summary>
-    public static bool IsCurrent(ILogFileSystem files, string directory) =>
-        BytesOf(files, directory).AsSpan().IndexOf("\nversion=2\n"u8) >= 0;
+    public static bool IsCurrent(ILogFileSystem files, string directory) => LinesOf(files, directory)?.Contains("version=2") == true;
 
     /// <summary>Replaces the file, unless it has exactly this content.</summary>
     /// <param name="isOld">Writes the version of earlier releases.</param>

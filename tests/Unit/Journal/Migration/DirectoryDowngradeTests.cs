@@ -1,3 +1,4 @@
+using System.Text;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
@@ -147,6 +148,18 @@ public sealed class DirectoryDowngradeTests
         _current.Downgrade();
 
         Assert.Equal(RecordBatchHeader.EmptyBatch(new(1), end, Epoch.Zero), _current.Files.ReadAll(PathOf(follower, 0))[bytes..]);
+    }
+
+    [Theory]
+    [InlineData("\n")]
+    [InlineData("\r\n")]
+    public void A_directory_without_a_superblock_does_not_pass_for_an_old_one(string lineEnd)
+    {
+        var label = MetaProperties.PathIn(Data);
+        _current.Files.WriteAll(label, Encoding.UTF8.GetBytes(SmallFiles.TextOf(_current.Files, label).ReplaceLineEndings(lineEnd)));
+        foreach (var copy in _current.Paths().Where(path => path.Contains("superblock", StringComparison.Ordinal)))
+            _current.Files.DeleteFile(copy);
+        Assert.Contains("Both copies", Assert.Throws<LogStorageException>(_current.Downgrade).Message, StringComparison.Ordinal);
     }
 
     [Fact]
