@@ -14,7 +14,8 @@ internal sealed class BatchPrinter(Output output, DumpOptions options)
     public bool Write(string file)
     {
         var isSound = true;
-        foreach (var batch in SegmentDump.Batches(PhysicalFileSystem.Instance, file))
+        var files = PhysicalFileSystem.Instance;
+        foreach (var batch in SegmentDump.Batches(files, file, SegmentDump.FramesBeside(files, file)))
         {
             if (batch.Bytes.Length == 0) output.Fields("", ("position", batch.Position), ("error", "the batch is incomplete"));
             else isSound &= WriteBatch(batch);

@@ -41,6 +41,21 @@ public sealed class SegmentDumpTests
     }
 
     [Fact]
+    public void With_its_frames_a_dump_detects_a_wrong_offset_and_continues_after_a_wrong_length()
+    {
+        var length = TestBatch.Of(1).Length;
+        _disk.Files.FlipBit(_disk.PathOf(0), ((3 * length) + 7) * 8);
+        _disk.Files.FlipBit(_disk.PathOf(0), ((10 * length) + 9) * 8);
+        _disk.Files.FlipBit(_disk.PathOf(0, SegmentName.Frames), 8 * FrameFile.BytesOf(1)); // Its batches have only their own CRCs.
+
+        var batches = SegmentDump.Batches(_disk.Files, _disk.PathOf(0), SegmentDump.FramesBeside(_disk.Files, _disk.PathOf(0)));
+
+        Assert.Equal(
+            Enumerable.Range(0, 50).Select(i => ((long)i * length, i is not (3 or 10))),
+            batches.Select(batch => (batch.Position, batch.IsValid)));
+    }
+
+    [Fact]
     public void Frames_show_their_own_corruption_and_that_of_their_batches()
     {
         var path = _disk.PathOf(0, SegmentName.Frames);
