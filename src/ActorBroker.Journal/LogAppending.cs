@@ -150,6 +150,7 @@ internal static class LogAppending
         if (log.Staged.Count == 0) log.Staged.EpochsBefore = log.Epochs;
         log.Staged.Add(bytes, placed, log.Segments.Active, log.Transactions, log.Config, nowMs);
         log.Epochs = log.Epochs.Assign(placed.LeaderEpoch, placed.BaseOffset);
+        if (placed.ResetsProducers) log.Flushes.ResetStaged(placed.NextOffset);
     }
 }
 

@@ -14,6 +14,9 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
     private long _lastFlushMs = nowMs;
     private bool _hasUnflushedNames = true;
 
+    /// <summary>The offset after the last producer reset. An earlier process may have left one in the page cache.</summary>
+    private Offset _resetEnd = log.Config.IsMirrored ? log.LogEndOffset : Offset.Zero;
+
     /// <summary>The segments that were closed since the last flush. One from before the start counts too: compaction waits for its flush,
     /// and on a quiet log no later segment would cause that.</summary>
     private int _rolls = flushed < log.Segments.Active.BaseOffset && log.SegmentCount > 1 ? 1 : 0;
@@ -25,6 +28,10 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
     public long UnflushedRecords => Math.Max(log.LogEndOffset - RecoveryPoint, 0);
 
     public bool HasUnflushedSegments => _rolls > 0 || RecoveryPoint < log.Segments.Active.BaseOffset;
+
+    /// <summary>A producer reset is flushed even with <c>write.caching</c>, because nothing writes it again after a mirror's promotion.
+    /// Without it, the source's producers would fence the new ones that have the same IDs.</summary>
+    public bool HasUnflushedReset => RecoveryPoint < Offset.Min(_resetEnd, log.LogEndOffset);
 
     /// <summary>True if the kernel will probably slow down the writer, because it is far ahead of the disk.</summary>
     public bool IsBehind => _writeBack.IsBehind && !log.Config.HasFlushRule;
@@ -43,6 +50,8 @@ internal sealed class LogFlushes(PartitionLog log, Offset flushed, long nowMs)
         _writeBack.Add(bytes);
         _hasUnflushedNames |= hasCreatedFiles;
     }
+
+    public void ResetStaged(Offset end) => _resetEnd = end;
 
     public void Rolled()
     {

@@ -10,8 +10,8 @@ internal static class LogFlushing
         /// <inheritdoc cref="LogFlushes.UnflushedRecords"/>
         public long UnflushedRecords => log.Flushes.UnflushedRecords;
 
-        /// <summary><c>flush.messages</c> demands a flush before the written records are acknowledged.</summary>
-        public bool MustFlushBeforeAcknowledging => log.UnflushedRecords >= log.Config.FlushMessages;
+        /// <summary><c>flush.messages</c> or a producer reset demands a flush before the written records are acknowledged.</summary>
+        public bool MustFlushBeforeAcknowledging => log.UnflushedRecords >= log.Config.FlushMessages || log.Flushes.HasUnflushedReset;
 
         /// <summary>Flushes the whole log, and waits for it.</summary>
         /// <exception cref="LogStorageException">The flush failed, and the log is offline now.</exception>

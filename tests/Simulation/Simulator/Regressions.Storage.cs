@@ -1,7 +1,9 @@
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
+using ActorBroker.Tests.Simulation.Simulator.Mirrors;
 using ActorBroker.Tests.Simulation.Simulator.Storage;
 using Xunit;
 
@@ -97,6 +99,22 @@ internal static partial class Regressions
         using var run = new ClusterRun(1, plan: [Damage(20, ["b1", "b2"], damage)], features: Flushing);
         Assert.Null(run.TryExecute());
         Assert.Contains("has stopped", run.EndedEarly, StringComparison.Ordinal);
+    }
+
+    /// <summary>The power cut lost the producer reset, so the source's producers fenced the new ones that got the same IDs.</summary>
+    public static void A_promotion_survives_a_power_cut_although_writes_are_cached()
+    {
+        using var run = new ClusterRun(1, features: Features.None with { Mirror = true, Flushes = false });
+        Assert.Null(run.Begin());
+        Assert.True(run.World.RunUntil(() => MirroredTopics.Names.Length == run.Brokers[0].Metadata.Mirrors.TopicsOf(MirrorOperator.Name)
+            .Count(topic => topic.Phase is MirrorPhase.Promoted), Limit * 3));
+        foreach (var broker in run.Brokers)
+        {
+            broker.Crash();
+            broker.Disk.CutPower();
+            foreach (var partition in MirroredTopics.Partitions)
+                Assert.Contains(LiveSegment.AllOf(broker, partition).SelectMany(each => each.Batches), each => each.Header.ResetsProducers);
+        }
     }
 
     /// <summary>A broker applied retention by its own clock, and as the leader it made the others delete the records too.</summary>
