@@ -78,4 +78,8 @@ internal static partial class Log
 
     [LoggerMessage(1073, LogLevel.Warning, "{File} is corrupt; converting the directory without it")]
     public static partial void OldFileCorrupt(ILogger logger, string file);
+
+    [LoggerMessage(1017, LogLevel.Warning,
+        "{File} is corrupt before the log start. These records are deleted, so nothing is lost. Check the health of the disk")]
+    public static partial void CorruptPrefix(ILogger logger, string file);
 }

@@ -26,6 +26,21 @@ internal static class LogMaintaining
             return true;
         }
 
+        /// <summary>Deletes a first segment with a bad prefix if it has no other records, or else prepares its repair.</summary>
+        /// <returns>True if <see cref="Integrity.SegmentRepair.WithoutPrefix"/> must follow.</returns>
+        /// <exception cref="LogStorageException">The disk has failed or is full.</exception>
+        public bool PrepareDroppingPrefix(long nowMs)
+        {
+            var first = log.Segments.All[0];
+            // A snapshot must keep the producers that have only deleted batches, and stale states get none.
+            if (!first.HasBadPrefix || log.Damage.IsStale) return false;
+            log.PrepareRepair(new(first.BaseOffset, first.EndOffset), nowMs);
+            log.Guarded("Saving the producers of", () => log.Transactions.Snapshots.Persist(log.Segments.All[1].BaseOffset));
+            if (first.EndOffset > log.LogStartOffset) return true;
+            log.Guarded("Deleting records from", () => DeleteOldest(log, 1, RetentionReason.BelowLogStart, nowMs));
+            return false;
+        }
+
         /// <summary>Returns the lowest log start that frees as much disk space as deleting all consumed records does. Any thread may call
         /// this method.</summary>
         /// <param name="consumed">The offset below which no record is needed.</param>

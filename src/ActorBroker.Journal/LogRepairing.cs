@@ -12,6 +12,11 @@ internal static class LogRepairing
 {
     extension(PartitionLog log)
     {
+        /// <inheritdoc cref="LogSegment.HasBadPrefix"/>
+        public bool HasBadPrefix => log.Segments.All[0].HasBadPrefix;
+
+        public bool NeedsRepair => !log.Damage.Ranges.IsEmpty || log.HasBadPrefix;
+
         /// <summary>Verifies the batch at an offset, and adds any corruption there to the log's <see cref="LogCorruption"/>. Any thread may
         /// call it.</summary>
         /// <exception cref="IOException">The disk has failed.</exception>

@@ -24,6 +24,9 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     /// first writes its range back, and the file system blocks appends meanwhile.</summary>
     public bool YieldsToAppends { get; init; }
 
+    /// <summary>Also verifies the deleted records that the first segment still has.</summary>
+    public bool IncludesDeleted { get; init; }
+
     public PartitionLog Log => log;
 
     /// <summary>The offsets below this one are verified.</summary>
@@ -42,7 +45,7 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
 
     /// <summary>Returns the offsets that a log has now. The end is fixed, because a producer may write faster than the scrubber
     /// reads.</summary>
-    public static OffsetRange AllOf(PartitionLog log) => new(log.LogStartOffset, log.LogEndOffset);
+    public static OffsetRange AllOf(PartitionLog log) => new(log.FirstSegmentOffset, log.LogEndOffset);
 
     /// <summary>Verifies about 128 KB, or one batch that is larger.</summary>
     /// <returns>The bytes that were read.</returns>
@@ -66,7 +69,7 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     {
         if (_walk is { IsCurrent: false } || (_walk is { IsClosed: false } && HasAppends && !_usesCache)) EndSegment();
         log.Manifest.RequestCheck();
-        Position = Offset.Max(Position, log.LogStartOffset);
+        Position = Offset.Max(Position, IncludesDeleted ? log.FirstSegmentOffset : log.LogStartOffset);
         if (IsDone) return 0;
         var segments = log.Segments;
         try

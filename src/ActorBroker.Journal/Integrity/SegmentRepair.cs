@@ -34,6 +34,11 @@ internal sealed class SegmentRepair : IDisposable
     /// <param name="at">A corrupt offset, which <see cref="LogRepairing.PrepareRepair"/> has put into a closed segment.</param>
     /// <exception cref="IOException">The disk has failed.</exception>
     public SegmentRepair(PartitionLog log, Offset at, long nowMs)
+        : this(log, at, keptFrom: Offset.Zero, nowMs)
+    {
+    }
+
+    private SegmentRepair(PartitionLog log, Offset at, Offset keptFrom, long nowMs)
     {
         _log = log;
         _nowMs = nowMs;
@@ -41,8 +46,8 @@ internal sealed class SegmentRepair : IDisposable
         Source = log.Segments.Of(at);
         _aborts = (Source.Aborts?.Intact() ?? []).DistinctBy(abort => abort.Marker).ToDictionary(abort => abort.Marker);
         MayLackAborts = _aborts.Count < Source.Aborts?.Count;
-        _own = new SegmentWalk(log, Source, FrameKey.Start);
-        Offsets = _own.Offsets;
+        _own = new SegmentWalk(log, Source, keptFrom > Source.BaseOffset ? FrameKey.Of(keptFrom) : FrameKey.Start);
+        Offsets = _own.Offsets with { From = Offset.Max(_own.Offsets.From, keptFrom) };
     }
 
     /// <summary>The offsets that the repair needs next, or null.</summary>
@@ -77,6 +82,15 @@ internal sealed class SegmentRepair : IDisposable
     internal bool IsOfLog { get; set; }
 
     private SegmentWriter Writer => _writer ??= new(_log, Offsets.From, _nowMs);
+
+    /// <summary>Begins a repair of the first segment that leaves out the batches before the log start. It follows
+    /// <see cref="LogMaintaining.PrepareDroppingPrefix"/>.</summary>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public static SegmentRepair WithoutPrefix(PartitionLog log, long nowMs)
+    {
+        var start = log.LogStartOffset;
+        return new(log, start, keptFrom: start, nowMs);
+    }
 
     /// <summary>Returns whether a batch of another log helps to repair these offsets.</summary>
     /// <inheritdoc cref="Fill"/>
@@ -113,13 +127,13 @@ internal sealed class SegmentRepair : IDisposable
     {
         while (Needed is null && !_isOwnDone && !(_writer?.BufferedBytes >= StepBytes))
         {
-            if (_hasOwnBatch) Add(_own.Batches.Bytes);
+            if (_hasOwnBatch && _own.Batches.NextOffset > Offsets.From) AddOwn();
             _hasOwnBatch = _own.MoveNext();
             _isOwnDone = !_hasOwnBatch;
             if (_own.Batches.Gap is not { IsEmpty: false } gap) continue;
             // Offsets below the log start are deleted, so no replica needs to have them.
             Need(gap with { From = Offset.Max(gap.From, _log.LogStartOffset) });
-            if (Needed is null) AddEmpty(gap);
+            if (Needed is null) AddEmpty(gap.Intersect(Offsets));
         }
         _writer?.WriteOut();
         if (Needed is not null || !_isOwnDone) return;
@@ -186,10 +200,16 @@ internal sealed class SegmentRepair : IDisposable
     private bool StartsLogWith(in RecordBatchHeader batch, OffsetRange needed)
     {
         if (needed.From != _log.LogStartOffset) return false;
-        if (batch.BaseOffset >= _own.Batches.Gap.From) return true;
+        if (batch.BaseOffset >= Offset.Max(_own.Batches.Gap.From, Offsets.From)) return true;
         if (_writer is not null || Source != _log.Segments.All[0]) return false;
         Offsets = Offsets with { From = batch.BaseOffset };
         return true;
+    }
+
+    private void AddOwn()
+    {
+        Offsets = Offsets with { From = Offset.Min(Offsets.From, _own.Batches.Header.BaseOffset) };
+        Add(_own.Batches.Bytes);
     }
 
     private void Need(OffsetRange range) => Needed = range.IsEmpty ? null : range;

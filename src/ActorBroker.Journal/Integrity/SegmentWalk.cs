@@ -54,5 +54,13 @@ internal sealed class SegmentWalk : IDisposable
 
     public void Dispose() => Batches.Dispose();
 
-    private void Report(OffsetRange gap) => _log.MarkCorrupt(gap, Segment.Path, () => IsCurrent);
+    private void Report(OffsetRange gap)
+    {
+        if (gap.From < _log.LogStartOffset && IsCurrent && !Segment.HasBadPrefix)
+        {
+            Segment.HasBadPrefix = true;
+            if (gap.To <= _log.LogStartOffset) Log.CorruptPrefix(_log.Logger, Segment.Path);
+        }
+        _log.MarkCorrupt(gap, Segment.Path, () => IsCurrent);
+    }
 }

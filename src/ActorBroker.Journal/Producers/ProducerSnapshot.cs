@@ -20,10 +20,10 @@ internal static class ProducerSnapshot
     public static string PathOf(LogPlace place, Offset offset) =>
         Path.Combine(place.Directory, SegmentName.Of(offset, SegmentName.Producers));
 
-    public static void Write(LogPlace place, Offset offset, IReadOnlyList<ProducerSnapshotEntry> entries)
+    public static void Write(LogPlace place, Offset offset, IReadOnlyList<ProducerSnapshotEntry> entries, bool durable = false)
     {
         var bytes = Envelope.Wrap(EnvelopeKind.Producers, Envelope.Salt(place.Salt, offset.Value), wire => WriteEntries(wire, entries));
-        WholeFile.Write(place.Files, PathOf(place, offset), bytes, durable: false);
+        WholeFile.Write(place.Files, PathOf(place, offset), bytes, durable);
     }
 
     /// <returns>Null if the file is missing or corrupt.</returns>

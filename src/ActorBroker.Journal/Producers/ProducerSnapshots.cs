@@ -23,6 +23,12 @@ internal sealed class ProducerSnapshots(LogPlace place, IEnumerable<Offset> foun
         _offsets.Add(offset.Value);
     }
 
+    /// <summary>Makes the snapshot at an offset durable, if there is a valid one.</summary>
+    public void Persist(Offset offset)
+    {
+        if (ProducerSnapshot.Read(place, offset) is { } entries) ProducerSnapshot.Write(place, offset, entries, durable: true);
+    }
+
     /// <summary>Loads the newest valid snapshot at or below the offset, and removes damaged ones.</summary>
     /// <returns>The offset from which on the snapshot has no batches.</returns>
     public Offset LoadNewest(Offset atOrBelow, ProducerStates into)

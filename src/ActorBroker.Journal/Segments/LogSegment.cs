@@ -56,6 +56,9 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
     /// <summary>The last compaction that has left this segment as it is, or null. Only the log cleaner uses this property.</summary>
     public SkippedCompaction? SkippedCompaction { get; set; }
 
+    /// <summary>True if the bytes before the log start must go, which a repair does without a source. Any thread may set it.</summary>
+    public bool HasBadPrefix { get; set; }
+
     /// <summary>False until the first write, so that an empty log costs no files.</summary>
     public bool HasFiles { get; set; }
 

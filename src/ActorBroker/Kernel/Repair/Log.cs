@@ -19,4 +19,7 @@ internal static partial class Log
 
     [LoggerMessage(6104, LogLevel.Warning, "The scrubber can't verify {Directory}")]
     public static partial void ScrubFailed(ILogger log, Exception cause, string directory);
+
+    [LoggerMessage(6105, LogLevel.Information, "{Partition}: rewrote the first segment without the deleted records before offset {Start}")]
+    public static partial void PrefixDropped(ILogger log, TopicPartition partition, Offset start);
 }

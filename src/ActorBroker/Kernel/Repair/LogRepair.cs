@@ -36,6 +36,7 @@ internal sealed class LogRepair(RepairEnvironment environment, RepairRequest req
             if (await RewriteAsync(corrupt).ConfigureAwait(false) is not { } end) return false;
             next = end;
         }
+        if (_log.HasBadPrefix && !await DropPrefixAsync().ConfigureAwait(false)) return false;
         return _failed.Count == 0;
     }
 
@@ -48,8 +49,25 @@ internal sealed class LogRepair(RepairEnvironment environment, RepairRequest req
             return true;
         }).ConfigureAwait(false);
         if (!isPrepared) return null;
+        if (await CompleteAsync(() => new(_log, corrupt.From, environment.NowMs)).ConfigureAwait(false) is not { } repair) return null;
+        Log.Repaired(environment.Log, _log.Partition, repair.Offsets, repair.FilledBytes, repair.Remaining.Count);
+        return Offset.Max(repair.Offsets.To, corrupt.From + 1);
+    }
 
-        var repair = await OnDisk(() => new SegmentRepair(_log, corrupt.From, environment.NowMs)).ConfigureAwait(false);
+    /// <returns>False if the log has changed meanwhile.</returns>
+    private async Task<bool> DropPrefixAsync()
+    {
+        if (!await InReplica(() => _log.PrepareDroppingPrefix(environment.NowMs)).ConfigureAwait(false)) return true;
+        if (await CompleteAsync(() => SegmentRepair.WithoutPrefix(_log, environment.NowMs)).ConfigureAwait(false) is not { } repair)
+            return false;
+        Log.PrefixDropped(environment.Log, _log.Partition, repair.Offsets.From);
+        return true;
+    }
+
+    /// <returns>The disposed repair, or null if its segment was not installed.</returns>
+    private async Task<SegmentRepair?> CompleteAsync(Func<SegmentRepair> begin)
+    {
+        var repair = await OnDisk(begin).ConfigureAwait(false);
         try
         {
             while (!repair.IsDone)
@@ -60,8 +78,7 @@ internal sealed class LogRepair(RepairEnvironment environment, RepairRequest req
             }
             if (!await InReplica(() => _log.Install(repair, environment.NowMs)).ConfigureAwait(false)) return null;
             environment.Counts.Repaired(repair.FilledBytes);
-            Log.Repaired(environment.Log, _log.Partition, repair.Offsets, repair.FilledBytes, repair.Remaining.Count);
-            return Offset.Max(repair.Offsets.To, corrupt.From + 1);
+            return repair;
         }
         finally
         {

@@ -112,7 +112,7 @@ internal sealed class LogRepairer : ReceiveActor, IWithTimers
     }
 
     private static bool NeedsRepair(PartitionLog log) =>
-        log is { IsClosed: false, IsAbandoned: false, IsOffline: false, Damage.Ranges.IsEmpty: false };
+        log is { IsClosed: false, IsAbandoned: false, IsOffline: false, NeedsRepair: true };
 
     /// <summary>Copies what the other replicas have. An accepted loss applies only to what is left after all running ones have responded,
     /// because a replica with the records may have returned since the operator's decision.</summary>

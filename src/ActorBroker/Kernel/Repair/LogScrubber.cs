@@ -155,7 +155,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
         if (_environment.Replicas.TryFind(log.TopicId, log.Partition.Partition, out var replica) && !log.IsClosed)
         {
             if (stepped.Failure is { } cause && LogStorageException.IsOfLog(cause)) replica.Actor.Tell(new Replica.StorageFailed(cause));
-            if (!log.Damage.Ranges.IsEmpty || log.Damage.IsStale) replica.Actor.Tell(new Replica.CorruptionFound(Offset.None));
+            if (log.NeedsRepair || log.Damage.IsStale) replica.Actor.Tell(new Replica.CorruptionFound(Offset.None));
             if (stepped.HasEnded && scrub.HasFoundWrongIndex) replica.Actor.Tell(Replica.Maintain.Instance);
         }
         _environment.Counts.Scrubbed(stepped.Bytes);
@@ -168,7 +168,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
 
     private void Enqueue(PartitionLog log, bool isUrgent)
     {
-        var scrub = new LogScrub(log, LogScrub.AllOf(log)) { YieldsToAppends = !isUrgent };
+        var scrub = new LogScrub(log, LogScrub.AllOf(log)) { YieldsToAppends = !isUrgent, IncludesDeleted = true };
         if (isUrgent) _scrubs.AddFirst(scrub);
         else _scrubs.AddLast(scrub);
     }

@@ -32,6 +32,7 @@ internal sealed class ReplicaHealth
     private OffsetRange? _diverged;
 
     private bool _hasRequestedRebuild;
+    private bool _hadBadPrefix;
 
     public ReplicaHealth(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk, Replica.Assign assigned)
     {
@@ -93,6 +94,9 @@ internal sealed class ReplicaHealth
         var canRebuild = PartitionLog.Damage.CanRebuild;
         if (canRebuild && !_hasRequestedRebuild) _replica.Actor.Tell(Replica.Maintain.Instance, _replica.Actor);
         _hasRequestedRebuild = canRebuild;
+        var hasBadPrefix = PartitionLog.HasBadPrefix;
+        if (hasBadPrefix && !_hadBadPrefix) RequestRepair();
+        _hadBadPrefix = hasBadPrefix;
         var ranges = PartitionLog.Damage.Ranges;
         if (ranges == _corrupt) return;
         _corrupt = ranges;
@@ -161,7 +165,8 @@ internal sealed class ReplicaHealth
 
     private void RequestRepair()
     {
-        if (!_corrupt.IsEmpty) _environment.Repairer.Tell(new RepairRequest(_replica.Actor, PartitionLog, _assigned.Image), _replica.Actor);
+        if (PartitionLog.NeedsRepair)
+            _environment.Repairer.Tell(new RepairRequest(_replica.Actor, PartitionLog, _assigned.Image), _replica.Actor);
     }
 
     private static OffsetRange RangeOf(ReplicaFault fault) => new(fault.From, fault.To);

@@ -4,8 +4,7 @@ using ActorBroker.Tests.Simulation.Simulator.Brokers;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Storage;
 
-/// <summary>The part of a segment that belongs to a replica's log. Bytes before the log start are deleted records, which nothing serves or
-/// repairs.</summary>
+/// <summary>A segment that belongs to a replica's log.</summary>
 /// <param name="Defect">Describes bytes that are unreadable or not a batch, or is null.</param>
 internal sealed record LiveSegment(string Path, List<RawBatch> Batches, string? Defect)
 {
@@ -13,10 +12,9 @@ internal sealed record LiveSegment(string Path, List<RawBatch> Batches, string? 
     /// on Windows they may keep their names until they are deleted.</summary>
     public static List<LiveSegment> AllOf(SimulatedBroker broker, TopicPartition partition)
     {
-        var start = broker.Replica(partition)?.LogStart ?? Offset.Zero;
         List<LiveSegment> segments = [];
         foreach (var path in broker.SegmentsOf(partition).OrderBy(path => BaseOf(path).Value).ThenByDescending(SerialOf))
-            if (segments is not [.., var previous] || !previous.Replaces(path)) segments.Add(Read(broker.Disk, path, start));
+            if (segments is not [.., var previous] || !previous.Replaces(path)) segments.Add(Read(broker.Disk, path));
         return segments;
     }
 
@@ -30,20 +28,12 @@ internal sealed record LiveSegment(string Path, List<RawBatch> Batches, string? 
 
     private static int SerialOf(string path) => PartsOf(path) is [_, var serial, _] ? int.Parse(serial, CultureInfo.InvariantCulture) : 0;
 
-    private static LiveSegment Read(FaultyFileSystem disk, string path, Offset start)
+    private static LiveSegment Read(FaultyFileSystem disk, string path)
     {
         var bytes = disk.ReadAll(path);
         var batches = RawBatch.AllIn(bytes);
-        var liveFrom = 0;
-        if (BaseOf(path) < start)
-        {
-            // No CRC covers an offset, so a deleted batch may seem to be a later one. The batch at the log start follows it then.
-            var last = batches.FindLastIndex(batch => batch.Header.BaseOffset <= start);
-            batches = [.. batches.Skip(last).SkipWhile(batch => batch.Header.NextOffset <= start)];
-            liveFrom = batches is [var first, ..] ? first.Position : bytes.Length;
-        }
-        var end = batches.Aggregate(liveFrom, (position, batch) => batch.Position == position ? batch.End : position);
-        var defect = liveFrom < Math.Min(bytes.Length, disk.UnreadableRangeOf(path)?.End.Value ?? 0) ? $"{path} is unreadable"
+        var end = batches.Aggregate(0, (position, batch) => batch.Position == position ? batch.End : position);
+        var defect = disk.UnreadableRangeOf(path) is not null ? $"{path} is unreadable"
             : end < bytes.Length ? FormattableString.Invariant($"{path} is corrupt at position {end}")
             : null;
         return new(path, batches, defect);

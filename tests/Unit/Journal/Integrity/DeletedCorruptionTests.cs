@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -78,6 +79,27 @@ public sealed class DeletedCorruptionTests
         using var log = CrashedWithCorruption([TestBatch.Idempotent(RecordBatchHeader.DelayedProducerId, 0, 0), .. Plain(4)], [2]);
 
         Assert.True(log.Producers.Contains(RecordBatchHeader.DelayedProducerId));
+    }
+
+    [Fact]
+    public void Dropping_a_corrupt_prefix_keeps_the_records_and_the_producers()
+    {
+        byte[][] batches = [TestBatch.Idempotent(Earlier, 0, 0), .. Plain(5)];
+        using (var log = Filled(_disk, batches))
+        {
+            _disk.Files.FlipBit(_disk.PathOf(0), 8 * (batches[0].Length + RecordBatchHeader.SizeBytes));
+            using (var scrub = new LogScrub(log, LogScrub.AllOf(log)) { IncludesDeleted = true })
+                while (!scrub.IsDone) scrub.Continue();
+            Assert.Empty(log.Corrupt());
+
+            log.DropPrefix();
+
+            Assert.False(log.NeedsRepair);
+        }
+        _disk.Files.CutPower();
+        using var reopened = _disk.Open(Config);
+        Assert.Equal((LogStart, LogStart, 3), (reopened.FirstSegmentOffset, reopened.LogStartOffset, reopened.ReadAll().Count));
+        Assert.True(reopened.Producers.Contains(Earlier));
     }
 
     private static IEnumerable<byte[]> Plain(int count) => Enumerable.Repeat(TestBatch.Of(1), count);

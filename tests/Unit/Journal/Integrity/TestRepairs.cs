@@ -36,6 +36,14 @@ internal static class TestRepairs
         return copied;
     }
 
+    public static void DropPrefix(this PartitionLog log)
+    {
+        Assert.True(log.PrepareDroppingPrefix(TestBatch.Time));
+        using var repair = SegmentRepair.WithoutPrefix(log, TestBatch.Time);
+        while (!repair.IsDone) Advance(repair, log);
+        Assert.True(log.Install(repair, TestBatch.Time));
+    }
+
     public static void Truncate(this TestDisk disk, string path, long lengthBytes)
     {
         using var file = disk.Files.Open(path, LogFileMode.OpenExisting);
