@@ -227,7 +227,7 @@ internal sealed class MemoryFile(TimeProvider clock) : ILogFile
         {
             // Truncated bytes must read as zeros if the file grows over them again.
             var (index, within) = Place(lengthBytes);
-            if (index < _blocks.Length) _blocks[index].AsSpan(within).Clear();
+            if (_blocks[index] is { } block) block.AsSpan(within).Clear();
             for (var i = index + 1; i < _blocks.Length; i++) _blocks[i] = null;
         }
         Reserve(lengthBytes);

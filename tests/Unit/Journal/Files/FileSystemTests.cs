@@ -79,6 +79,15 @@ public sealed class FileSystemTests : IDisposable
     }
 
     [Fact]
+    public void A_file_in_memory_can_be_truncated_within_bytes_that_were_never_written()
+    {
+        using var file = new MemoryFile(TimeProvider.System);
+        file.SetLength(14);
+        file.SetLength(7);
+        Assert.Equal(7, file.LengthBytes);
+    }
+
+    [Fact]
     public async Task A_folder_can_be_listed_while_its_files_are_removed()
     {
         var files = PhysicalFileSystem.Instance;
