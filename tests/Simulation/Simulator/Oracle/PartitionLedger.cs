@@ -168,7 +168,7 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         var start = deletedBefore();
         var records = batch.Records.Where(record => record.Offset >= start);
         if (Cleanup == Cleanup.Nothing) return records;
-        if (batch.Header.Attributes.IsControl || (IsInTransaction(batch) && batch.Marker?.Decides != ControlRecordType.Commit)) return [];
+        if (batch.Header.Attributes.IsControl || (IsInTransaction(batch) && !StaysCommitted(batch))) return [];
         return records.Where(record => record.Value is not null && !_superseded.Contains(record));
     }
 
@@ -187,6 +187,12 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     public bool IsDeleted(WrittenBatch batch) => batch.Header.NextOffset <= deletedBefore();
 
     private static bool IsInTransaction(WrittenBatch batch) => batch.Header.Attributes is { IsTransactional: true, IsControl: false };
+
+    /// <summary>If a commit marker has been given up, the producer's next marker decides the transaction.</summary>
+    private bool StaysCommitted(WrittenBatch batch) => batch.Marker is { Decides: ControlRecordType.Commit } marker
+        && (!marker.IsGivenUp || _committed.Find(next => next is { Decides: not null, IsGivenUp: false }
+            && next.Header.ProducerId == batch.Header.ProducerId && next.Header.BaseOffset > marker.Header.BaseOffset)
+            ?.Decides != ControlRecordType.Abort);
 
     private void CountAsLost(WrittenBatch batch)
     {
