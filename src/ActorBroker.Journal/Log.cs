@@ -82,4 +82,9 @@ internal static partial class Log
     [LoggerMessage(1017, LogLevel.Warning,
         "{File} is corrupt before the log start. These records are deleted, so nothing is lost. Check the health of the disk")]
     public static partial void CorruptPrefix(ILogger logger, string file);
+
+    [LoggerMessage(1018, LogLevel.Information,
+        "{Directory}: lowered the log start to offset {Start}, because the leader still has these records. They count as corrupt until "
+        + "they have been copied")]
+    public static partial void StartLowered(ILogger logger, string directory, long start);
 }

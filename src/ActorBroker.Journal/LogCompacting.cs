@@ -64,7 +64,7 @@ internal static class LogCompacting
             if (compacted.Truncations != log.Truncations || first < 0 || !log.IsCompactable) return false;
             Invariant.Holds(compacted.Segment.EndOffset == sources[^1].EndOffset);
             compacted.IsOfLog = true;
-            log.Swap(first, sources.Length, compacted.Segment, compacted.CleanedUpTo, nowMs);
+            log.Swap(first, sources.Length, [compacted.Segment], compacted.CleanedUpTo, nowMs);
             if (compacted.CleanedUpTo is not null) log.Compaction.PendingRemovals = compacted.PendingRemovals;
             if (log.Config.CompactsFinished) log.Guarded("Removing replaced segments of", () => log.Deleted.UnlinkDue(nowMs));
             Log.Compacted(
@@ -75,10 +75,10 @@ internal static class LogCompacting
         /// <summary>Compaction would turn corrupt offsets into an ordinary gap, and it must know all aborted records.</summary>
         private bool IsCompactable => log.Damage.Ranges.IsEmpty && !log.Damage.IsStale;
 
-        /// <summary>Replaces closed segments with one whose files are durable, by one edit of the manifest.</summary>
+        /// <summary>Replaces closed segments with others whose files are durable, by one edit of the manifest.</summary>
         /// <param name="cleanedUpTo">The new end of the compacted part, or null. Other replicas remove tombstones below it, so it takes
         /// effect together with the segment.</param>
-        internal void Swap(int first, int count, LogSegment by, Offset? cleanedUpTo, long nowMs) =>
+        internal void Swap(int first, int count, LogSegment[] by, Offset? cleanedUpTo, long nowMs) =>
             log.Guarded("Replacing segments of", isAtomic: true, change: () =>
             {
                 var old = log.Segments;

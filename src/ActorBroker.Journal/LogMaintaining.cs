@@ -104,6 +104,7 @@ internal static class LogMaintaining
         var old = log.Segments;
         var kept = old.From(count);
         MoveLogStart(log, kept.All[0].BaseOffset);
+        if (reason is RetentionReason.Age or RetentionReason.Size) log.ExpiredBelow = kept.All[0].BaseOffset;
         log.Manifest.Commit(kept, log.NextOffset);
         log.Local.Publish(kept);
         log.Deleted.AddAll(old.All[..count], nowMs, log.Config.FileDeleteDelayMs);

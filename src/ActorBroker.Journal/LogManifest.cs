@@ -19,6 +19,9 @@ internal sealed class LogManifest(PartitionLog log, ManifestFile file, Manifest?
     /// <summary>True while the log still has bytes that an earlier boot has torn. They would count as corruption after a crash.</summary>
     public bool OmitsBoot { get; set; }
 
+    /// <summary>The log start that survives a power cut.</summary>
+    public Offset LogStart { get; set; }
+
     public bool IsOutdated => _epochs is null;
 
     /// <summary>Returns whether the manifest has the epochs of all batches below an offset, and nothing else has changed.</summary>
@@ -63,6 +66,7 @@ internal sealed class LogManifest(PartitionLog log, ManifestFile file, Manifest?
             Checkpoint = log.Checkpoint,
             CleanedUpTo = cleanedUpTo ?? log.Compaction.CleanedUpTo,
             StaleFrom = log.Damage.StaleFrom,
+            ExpiredBelow = log.ExpiredBelow,
             Boot = OmitsBoot ? 0 : Manifest.BootOf(log.Files),
             Epochs = log.Epochs.TruncatedTo(end),
             Segments = [.. segments.All.Select(each => new ListedSegment(each.Id, each == segments.Active ? null : each.Frames.View))],
@@ -79,5 +83,6 @@ internal sealed class LogManifest(PartitionLog log, ManifestFile file, Manifest?
         }
         file.Write(manifest);
         _epochs = manifest.Epochs;
+        LogStart = manifest.Checkpoint.LogStart;
     }
 }

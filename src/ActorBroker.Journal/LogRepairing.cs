@@ -15,6 +15,10 @@ internal static class LogRepairing
         /// <inheritdoc cref="LogSegment.HasBadPrefix"/>
         public bool HasBadPrefix => log.Segments.All[0].HasBadPrefix;
 
+        /// <summary>False while the log is empty, or its first batch waits for a repair.</summary>
+        public bool CanLowerLogStart =>
+            log.LogStartOffset < log.LogEndOffset && !log.HasBadPrefix && !log.Damage.Contains(log.LogStartOffset);
+
         public bool NeedsRepair => !log.Damage.Ranges.IsEmpty || log.HasBadPrefix;
 
         /// <summary>Verifies the batch at an offset, and adds any corruption there to the log's <see cref="LogCorruption"/>. Any thread may
@@ -60,6 +64,38 @@ internal static class LogRepairing
             if (log.HasFolder) log.Guarded("Lowering the flushed offset of", () => log.UnlessDiskIsFull(log.Manifest.Save));
         }
 
+        /// <summary>Takes the next step toward a lower log start, for a follower whose leader has records before its start. These offsets
+        /// become a missing segment for the repair.</summary>
+        /// <remarks>The deleted records that the first segment still has are dropped first, because they may belong to another history, or
+        /// have been replaced with empty batches. The log must not be empty: its first epoch bounds those of the copied batches.</remarks>
+        /// <exception cref="LogStorageException">The log is offline.</exception>
+        public void LowerLogStart(Offset start) => log.Guarded("Lowering the log start of", isAtomic: true, change: () =>
+        {
+            Invariant.Holds(start < log.LogStartOffset && log.LogStartOffset < log.LogEndOffset);
+            var segments = log.Segments;
+            var first = segments.All[0];
+            if (first.BaseOffset < log.LogStartOffset)
+            {
+                using var walk = first.Walk(FrameKey.Start, log.Epochs, neededBytes: 0);
+                first.HasBadPrefix = !walk.MoveNext() || walk.Header.BaseOffset > first.BaseOffset || walk.NextOffset <= log.LogStartOffset;
+                if (first.HasBadPrefix) return;
+                log.Epochs = log.Epochs.Including(new(walk.Header.LeaderEpoch, first.BaseOffset)).TruncatedBefore(start);
+            }
+            start = Offset.Max(start, first.BaseOffset + -LogSegment.MaxMissingOffsets);
+            log.Damage.KeepOnly(new(start, log.LogEndOffset));
+            if (log.Damage.Add(new(start, first.BaseOffset)))
+            {
+                // The records are older than the first segment, so they must not delay its expiry.
+                segments = segments.Replace(0, 0, log.Local.CreateMissing(start, first.BaseOffset, first.LastWriteMs));
+                log.Damage.MarkStale(start);
+            }
+            log.LogStartOffset = start;
+            log.CountTruncation(); // This voids the superblock's log start.
+            log.Manifest.Commit(segments, log.NextOffset);
+            log.Local.Publish(segments);
+            Log.StartLowered(log.Logger, log.Directory, start.Value);
+        });
+
         /// <summary>Closes and flushes the segments with these offsets, so that they no longer change.</summary>
         /// <exception cref="LogStorageException">The disk has failed or is full.</exception>
         public void PrepareRepair(OffsetRange range, long nowMs) => log.Guarded("Preparing to repair", () =>
@@ -80,12 +116,15 @@ internal static class LogRepairing
             if (repair.Offsets.To <= log.LogStartOffset) return false;
             log.ThrowIfUnusable();
             var segment = repair.Target;
-            Invariant.Holds(repair.IsDone && segment.EndOffset == repair.Source.EndOffset);
+            Invariant.Holds(repair.IsDone && segment.EndOffset == repair.Offsets.To);
+            var end = repair.Source.EndOffset;
+            var writtenMs = repair.Source.LastWriteMs;
+            LogSegment[] by = segment.EndOffset < end ? [segment, log.Local.CreateMissing(segment.EndOffset, end, writtenMs)] : [segment];
             repair.IsOfLog = true;
             log.Epochs = repair.Epochs.Aggregate(log.Epochs, (all, record) => all.Including(record)).TruncatedBefore(log.LogStartOffset);
             if (repair.MayLackAborts) log.Damage.MarkStale(segment.BaseOffset);
             // The copied batches may be less compacted than this log, so compaction must pass over them before it removes their tombstones.
-            log.Swap(index, 1, segment, Offset.Min(log.Compaction.CleanedUpTo, segment.BaseOffset), nowMs);
+            log.Swap(index, 1, by, Offset.Min(log.Compaction.CleanedUpTo, segment.BaseOffset), nowMs);
             log.CountTruncation();
             log.Damage.Replace(repair.Offsets, repair.Remaining);
             log.Damage.KeepOnly(new(log.LogStartOffset, log.LogEndOffset));

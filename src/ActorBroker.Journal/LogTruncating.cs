@@ -39,6 +39,7 @@ internal static class LogTruncating
             if (log.HasFolder) log.Files.FlushDirectory(log.Directory);
             log.Local.Publish(new([LogSegment.Empty(log.Place, new(offset), nowMs)]));
             log.LogStartOffset = offset;
+            log.ExpiredBelow = Offset.Min(log.ExpiredBelow, offset);
             log.HighWatermark = offset;
             log.Damage.ClearStale();
             log.Epochs = log.Epochs.TruncatedTo(Offset.Zero);

@@ -33,7 +33,7 @@ internal sealed class PartitionLog : IDisposable
         Local = new(place, new([.. recovered.Segments]), recovered.Serial);
         Staged = new(Local.End);
         Deleted = new(logger);
-        Manifest = new(this, recovered.ManifestFile, recovered.Saved, recovered.Folder.Exists);
+        Manifest = new(this, recovered.ManifestFile, recovered.Saved, recovered.Folder.Exists) { LogStart = logStart };
         Flushes = new(this, Offset.Min(flushed, recovered.End), nowMs);
         Transactions = new(this, new(place, recovered.Folder.Snapshots));
         Compaction = new(recovered.CleanedUpTo, removedBelow, nowMs);
@@ -43,6 +43,7 @@ internal sealed class PartitionLog : IDisposable
         _logStart = logStart.Value;
         _highWatermark = Offset.Max(logStart, Offset.Min(highWatermark, recovered.End)).Value;
         _truncations = truncations;
+        ExpiredBelow = recovered.ExpiredBelow;
     }
 
     public TopicPartition Partition => Place.Partition;
@@ -67,6 +68,9 @@ internal sealed class PartitionLog : IDisposable
         get => new(Volatile.Read(ref _logStart));
         internal set => Volatile.Write(ref _logStart, value.Value);
     }
+
+    /// <summary>This log's own retention has deleted the records below this offset, so its start is never lowered beyond it.</summary>
+    public Offset ExpiredBelow { get; internal set; }
 
     /// <inheritdoc cref="LogSegments.End"/>
     public Offset LogEndOffset => Local.End;

@@ -66,7 +66,8 @@ internal sealed class SegmentRepair : IDisposable
 
     internal LogSegment Target => Writer.Segment;
 
-    /// <summary>The offsets of the new segment. Its start may move down to that of a first batch that contains the log start.</summary>
+    /// <summary>The offsets of the new segment. Its start may move down to that of a first batch that contains the log start.
+    /// A placeholder may stand for many segments, so its repair ends when one is full.</summary>
     internal OffsetRange Offsets { get; private set; }
 
     /// <summary>The offsets of the new segment that are still corrupt.</summary>
@@ -193,6 +194,9 @@ internal sealed class SegmentRepair : IDisposable
         MayLackAborts |= header.Attributes.IsTransactional && _log.Config.IsCompacted;
         FilledBytes += batch.Bytes.Length;
         Need(needed with { From = header.NextOffset });
+        if (Needed is null || !Source.IsPlaceholder || FilledBytes < _log.Config.SegmentBytes) return true;
+        Offsets = Offsets with { To = header.NextOffset };
+        Needed = null;
         return true;
     }
 

@@ -85,6 +85,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         return new(_folder, _file, isListed ? manifest : null, [.. _segments], _epochs, _known, end, isTorn, _damage, _serial)
         {
             CleanedUpTo = manifest.CleanedUpTo,
+            ExpiredBelow = manifest.ExpiredBelow,
             IsSameBoot = _isSameBoot,
         };
     }
@@ -303,6 +304,9 @@ internal sealed record RecoveredLog(
 {
     /// <summary>The end of the last compaction.</summary>
     public Offset CleanedUpTo { get; init; }
+
+    /// <inheritdoc cref="PartitionLog.ExpiredBelow"/>
+    public Offset ExpiredBelow { get; init; }
 
     /// <summary>True if the machine has not restarted since the manifest was written.</summary>
     public bool IsSameBoot { get; init; }

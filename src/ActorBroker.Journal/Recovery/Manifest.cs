@@ -26,6 +26,9 @@ internal sealed record Manifest
     /// <summary>The end of the last compaction.</summary>
     public Offset CleanedUpTo { get; init; }
 
+    /// <inheritdoc cref="PartitionLog.ExpiredBelow"/>
+    public Offset ExpiredBelow { get; init; }
+
     /// <summary>The aborted transactions must be rebuilt from this offset on, or none.</summary>
     public Offset StaleFrom { get; init; } = Offset.None;
 
@@ -48,6 +51,7 @@ internal sealed record Manifest
             Checkpoint = new(wire.Int32(), wire.Offset(), wire.Offset(), wire.Offset(), wire.Offset()),
             CleanedUpTo = wire.Offset(),
             StaleFrom = wire.Offset(),
+            ExpiredBelow = wire.Offset(),
             Boot = (uint)wire.Int32(),
         };
         var epochs = new EpochStart[wire.Int32()];
@@ -67,7 +71,7 @@ internal sealed record Manifest
         var (truncations, flushed, highWatermark, logStart, removedBelow) = Checkpoint;
         wire.TopicId(TopicId);
         wire.Int32(truncations);
-        foreach (var offset in (ReadOnlySpan<Offset>)[flushed, highWatermark, logStart, removedBelow, CleanedUpTo, StaleFrom])
+        foreach (var offset in (ReadOnlySpan<Offset>)[flushed, highWatermark, logStart, removedBelow, CleanedUpTo, StaleFrom, ExpiredBelow])
             wire.Offset(offset);
         wire.Int32((int)Boot);
         wire.Int32(Epochs.Entries.Length);

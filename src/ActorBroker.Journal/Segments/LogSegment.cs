@@ -7,6 +7,7 @@ using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Keys;
 using ActorBroker.Journal.Retention;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Segments;
 
@@ -15,6 +16,9 @@ namespace ActorBroker.Journal.Segments;
 /// <remarks>The frames define the segment. Whether the file really has those bytes is for a <see cref="BatchWalk"/> to say.</remarks>
 internal sealed class LogSegment : ISegmentFacts, IDisposable
 {
+    /// <summary>The most offsets that one missing segment stands for, because frames store offsets in 32 bits.</summary>
+    public const long MaxMissingOffsets = int.MaxValue / 2;
+
     private readonly LogPlace _place;
     private volatile FrameFile _frames;
     private volatile AbortFile? _aborts;
@@ -84,6 +88,9 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
 
     public SegmentFill Fill => new(BaseOffset, SizeBytes, FirstTimestampMs, CreatedMs);
 
+    /// <summary>True for a <see cref="Missing"/> segment, whose size is unknown.</summary>
+    public bool IsPlaceholder => !HasFiles && Last is { Kind: FrameKind.Hole, Start: 0, Aborts: 0 };
+
     public bool IsInUse => LogFile.IsInUse;
 
     private ref readonly Frame Last => ref _frames.View.Last;
@@ -93,6 +100,15 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
     public static uint SaltOf(LogPlace place, SegmentId id) => Envelope.Salt(Envelope.Salt(place.Salt, id.BaseOffset.Value), id.Serial);
 
     public static LogSegment Empty(LogPlace place, SegmentId id, long nowMs) => new(place, id, new(0, Frame.Empty(id.BaseOffset, nowMs)));
+
+    /// <summary>Returns a segment without files, which stands for offsets that a repair must copy.</summary>
+    public static LogSegment Missing(LogPlace place, SegmentId id, Offset end, long writtenMs)
+    {
+        var segment = Empty(place, id, writtenMs);
+        segment.AddHole(RecordBatchHeader.SizeBytes, end, aborts: []);
+        segment.Frames.Publish();
+        return segment;
+    }
 
     /// <summary>Takes the frames as the work of an earlier process.</summary>
     public void Resume()

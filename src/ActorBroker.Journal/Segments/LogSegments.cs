@@ -38,6 +38,10 @@ internal sealed class LogSegments(LogPlace place, SegmentList segments, int seri
         }
     }
 
+    /// <inheritdoc cref="LogSegment.Missing"/>
+    public LogSegment CreateMissing(Offset from, Offset to, long writtenMs) =>
+        LogSegment.Missing(place, new(from, Interlocked.Increment(ref _serial)), to, writtenMs);
+
     public void Publish(SegmentList list)
     {
         for (var i = 1; i < list.Count; i++) Invariant.Holds(list.All[i - 1].EndOffset <= list.All[i].BaseOffset);

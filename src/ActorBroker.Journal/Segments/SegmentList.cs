@@ -30,8 +30,9 @@ internal sealed class SegmentList(ImmutableArray<LogSegment> segments)
 
     public SegmentList With(LogSegment newest) => new(segments.Add(newest));
 
-    /// <summary>Replaces <paramref name="count"/> segments by one.</summary>
-    public SegmentList Replace(int index, int count, LogSegment by) => new([.. segments[..index], by, .. segments[(index + count)..]]);
+    /// <summary>Replaces <paramref name="count"/> segments by others.</summary>
+    public SegmentList Replace(int index, int count, params LogSegment[] by) =>
+        new([.. segments[..index], .. by, .. segments[(index + count)..]]);
 
     public SegmentList From(int index) => new(segments[index..]);
 

@@ -34,20 +34,10 @@ internal sealed partial class ClusterRun
         where difference is not null
         select $"{replica.Partition} differs on {first.Broker.Host} and {replica.Broker.Host}: {difference}").FirstOrDefault();
 
-    /// <summary>A leader that is deposed during a deletion may be the only replica that has heard of it. That is harmless if no
-    /// client has had the deletion confirmed, and unavoidable if the other replicas have lost their record of it.</summary>
-    private string? BoundsDifference(Replica one, Replica other)
-    {
-        var mayStartApart = Offset.Max(one.Start, other.Start) <= UnconfirmedDeletionOf(one.Partition)
-            || _oracle.LedgerOf(one.Partition) is { HasLost: true } or { Forgetful.Count: > 0 };
-        return one.End != other.End ? $"they end at {one.End} and at {other.End}"
-            : one.Start != other.Start && !mayStartApart ? $"they start at {one.Start} and at {other.Start}"
-            : null;
-    }
-
-    /// <summary>No client is told when the broker deletes records that it has released after their delay.</summary>
-    private Offset UnconfirmedDeletionOf(TopicPartition partition) =>
-        _oracle.LedgerOf(partition).Cleanup == Cleanup.Anything ? new(long.MaxValue) : _recorder.UnconfirmedDeletionOf(partition);
+    private static string? BoundsDifference(Replica one, Replica other) =>
+        one.End != other.End ? $"they end at {one.End} and at {other.End}"
+        : one.Start != other.Start ? $"they start at {one.Start} and at {other.Start}"
+        : null;
 
     private bool IsCompacted(TopicImage topic) =>
         Brokers[0].Metadata.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault("cleanup.policy") == "compact";

@@ -2,7 +2,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Replicas;
 
-/// <summary>Produces with acks=all whose records are in the log but not yet committed, in log order.</summary>
+/// <summary>Produces with acks=all whose records are in the log but not yet committed, in log order. Deletions wait for the
+/// followers in the same way.</summary>
 internal sealed class DelayedProduces
 {
     private readonly record struct Delayed(Ticket Produce, Offset End, TimeSpan Deadline);

@@ -18,7 +18,7 @@ internal sealed class FollowedPartition(TopicId topic, int index, Epoch leaderEp
     /// <summary>The epoch of the follower's last record, with which the leader compares the logs (KIP-595).</summary>
     public Epoch LastFetchedEpoch { get; internal set; } = lastFetchedEpoch;
 
-    /// <summary>The log start offset of the follower.</summary>
+    /// <summary>The log start offset that the follower has stored durably.</summary>
     public Offset LogStart { get; set; } = Offset.Zero;
 
     /// <summary>The follower has compacted its log up to this offset.</summary>

@@ -58,9 +58,10 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
         Touch(partition);
     }
 
-    public void SetCleaned(TopicId topic, int index, Offset upTo)
+    public void SetCleaned(TopicId topic, int index, Offset logStart, Offset upTo)
     {
         if (Find(topic, index) is not { } partition) return;
+        partition.LogStart = logStart;
         partition.CleanedUpTo = upTo;
         Touch(partition);
     }

@@ -10,15 +10,53 @@ internal sealed class FollowerState : ReplicaState
     /// <summary>The follower has copied records in this leader epoch while the leader's log lacked tombstones below this offset.</summary>
     private Offset _acceptedRemovals;
 
+    /// <summary>The leader's log start, or none unless its last response has continued this log.</summary>
+    private Offset _leaderStart = Offset.None;
+
+    /// <summary>The lowest log start that <see cref="CompareStarts"/> has allowed, or none.</summary>
+    private Offset _lowestStart = Offset.None;
+
     internal FollowerState(ReplicaState previous, PartitionImage image, Offset logEnd)
         : base(previous, image.LeaderEpoch, logEnd) => Leader = image.Leader;
 
     /// <summary>The leader, or <see cref="BrokerId.None"/> while the partition has no leader.</summary>
     public BrokerId Leader { get; }
 
-    /// <summary>Returns whether a fetch response still fits: the follower sent the request in this leader epoch, and its log ends
-    /// where it did then.</summary>
-    public bool Expects(Epoch leaderEpoch, Offset from) => leaderEpoch == LeaderEpoch && from == LogEnd;
+    /// <summary>The offset to which the log start must move down, or null.</summary>
+    public Offset? LowerStart => !_lowestStart.IsNone && Offset.Max(_leaderStart, _lowestStart) is var start && start < LogStart
+        ? start
+        : null;
+
+    /// <summary>The log end, unless an empty log must lower its start. Nothing shows that such a log has the leader's history, so it first
+    /// fetches the leader's batch before its end.</summary>
+    public Offset FetchOffset => LogStart == LogEnd && LowerStart is not null ? LogEnd + -1 : LogEnd;
+
+    /// <summary>Returns whether a fetch response still fits: the follower sent the request in this leader epoch, and would still fetch
+    /// the same offset.</summary>
+    public bool Expects(Epoch leaderEpoch, Offset from) => leaderEpoch == LeaderEpoch && from == FetchOffset;
+
+    /// <summary>Notes the leader's log start in an expected response.</summary>
+    public void Responded(FetchOutcome outcome, Offset leaderStart)
+    {
+        _leaderStart = outcome is FetchOutcome.Append ? leaderStart : Offset.None;
+        if (_leaderStart.IsNone || _leaderStart >= LogStart) _lowestStart = Offset.None;
+    }
+
+    /// <summary>Decides to get back the records that only this replica has deleted, for example as a leader that was being deposed. The
+    /// periodic maintenance calls it, which gives the leader time to repeat the deletion.</summary>
+    /// <param name="expiredBelow">This replica's own retention has deleted the records below this offset, so they stay deleted.</param>
+    /// <remarks>The leader can't adopt the higher start instead, because new records may have reused the offsets below it.</remarks>
+    public void CompareStarts(Offset expiredBelow)
+    {
+        if (!_leaderStart.IsNone && _leaderStart < LogStart) _lowestStart = expiredBelow;
+    }
+
+    /// <summary>Notes that the log starts at this offset now, which may be lower than before.</summary>
+    public void StartsAt(Offset start)
+    {
+        if (start < LogStart) ReplaceLog(start, LogEnd, HighWatermark);
+        else AdvanceLogStart(start);
+    }
 
     /// <summary>Returns whether a response would truncate records other than those that the leader compared. <see cref="Expects"/> can't
     /// detect this, because a log that was truncated since the request may have grown back to the same offset.</summary>

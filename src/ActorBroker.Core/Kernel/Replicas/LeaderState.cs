@@ -18,6 +18,7 @@ internal sealed class LeaderState : ReplicaState
 {
     private readonly List<FollowerProgress> _followers = [];
     private readonly DelayedProduces _produces = new();
+    private readonly DelayedProduces _deletions = new();
     private readonly List<Ticket> _expired = [];
 
     /// <summary>The last proposal of this leader epoch from before the replica's actor was restarted. The controller may have accepted it,
@@ -29,12 +30,17 @@ internal sealed class LeaderState : ReplicaState
     /// committed records.</summary>
     private int _adding;
 
+    /// <summary>A client may have been told that the records below this offset are deleted, so a follower with a lower log start must not
+    /// join the ISR.</summary>
+    private Offset _confirmedStart;
+
     internal LeaderState(
         ReplicaState previous, PartitionImage image, Offset logEnd, InSyncMinimum minInSync, TimeSpan now, IsrProposal? inherited)
         : base(previous, image.LeaderEpoch, logEnd)
     {
         _inherited = inherited?.LeaderEpoch == LeaderEpoch ? inherited : null;
         EpochStart = LogEnd;
+        _confirmedStart = LogStart;
         MinInSync = minInSync;
         SetReplicas(image, now);
         AdvanceHighWatermark();
@@ -77,7 +83,8 @@ internal sealed class LeaderState : ReplicaState
     /// <summary>The answer to an acks=all produce when its records are committed.</summary>
     public ErrorCode CommittedAnswer => HasMinInSync ? ErrorCode.None : ErrorCode.NotEnoughReplicasAfterAppend;
 
-    public override TimeSpan NextDeadline => _produces.NextDeadline;
+    public override TimeSpan NextDeadline =>
+        _produces.NextDeadline < _deletions.NextDeadline ? _produces.NextDeadline : _deletions.NextDeadline;
 
     /// <summary>Adopts the replicas and the ISR, if they are newer and of the same leader epoch.</summary>
     /// <returns>True if the leader has adopted them.</returns>
@@ -112,7 +119,14 @@ internal sealed class LeaderState : ReplicaState
         _produces.Add(produce, end, deadline);
     }
 
-    /// <summary>Answers the produces whose deadline has passed.</summary>
+    /// <summary>Answers a deletion when all replicas that could be elected have stored the log start, or at its deadline.</summary>
+    public void DelayDeletion(Ticket deletion, TimeSpan deadline)
+    {
+        _deletions.Add(deletion, LogStart, deadline);
+        AdvanceHighWatermark();
+    }
+
+    /// <summary>Answers the produces and deletions whose deadline has passed.</summary>
     /// <remarks>Produces keep waiting while the ISR is too small: if it recovers before their deadline, the clients need not send
     /// them again.</remarks>
     public void Expire(TimeSpan now)
@@ -120,6 +134,9 @@ internal sealed class LeaderState : ReplicaState
         _produces.TakeExpired(now, _expired);
         var error = HasMinInSync ? ErrorCode.RequestTimedOut : ErrorCode.NotEnoughReplicasAfterAppend;
         foreach (var produce in _expired) AnswerProduce(produce, error);
+        _expired.Clear();
+        _deletions.TakeExpired(now, _expired);
+        foreach (var deletion in _expired) AnswerDeletion(deletion, ErrorCode.RequestTimedOut);
         _expired.Clear();
     }
 
@@ -167,7 +184,7 @@ internal sealed class LeaderState : ReplicaState
         foreach (var follower in _followers)
         {
             follower.IsProposed = follower is { InSync: false, IsOffline: false } && !(follower.IsStalled && HasMinInSync)
-                && follower.HasCaughtUp(HighWatermark, EpochStart) && isActive(follower.Id);
+                && follower.HasCaughtUp(HighWatermark, EpochStart) && follower.LogStart >= _confirmedStart && isActive(follower.Id);
             isOther |= follower.IsProposed || (follower.InSync && Lags(follower));
         }
         if (!isOther) return null;
@@ -225,8 +242,9 @@ internal sealed class LeaderState : ReplicaState
         return preferred?.Id ?? BrokerId.None;
     }
 
-    internal void EndProduces(ErrorCode error)
+    internal void EndWrites(ErrorCode error)
     {
+        while (_deletions.TryTakeCommitted(LogEnd, out var deletion)) AnswerDeletion(deletion, error);
         while (_produces.TryTakeCommitted(LogEnd, out var produce)) AnswerProduce(produce, error);
     }
 
@@ -278,11 +296,21 @@ internal sealed class LeaderState : ReplicaState
         // The previous actor knew a newer ISR, which may have members that this one doesn't know yet.
         if (_inherited?.PartitionEpoch > PartitionEpoch) return;
         var committed = LogEnd;
+        var deleted = LogStart;
         // A follower that has not fetched in this leader epoch has no known log end, which holds the high watermark where it is.
         foreach (var follower in _followers)
-            if (follower.InSync || follower.IsProposed) committed = Offset.Min(committed, follower.LogEnd);
+        {
+            if (!follower.InSync && !follower.IsProposed) continue;
+            committed = Offset.Min(committed, follower.LogEnd);
+            deleted = Offset.Min(deleted, follower.LogStart);
+        }
         MoveHighWatermark(Offset.Max(HighWatermark, committed));
         while (_produces.TryTakeCommitted(HighWatermark, out var produce)) AnswerProduce(produce, CommittedAnswer);
+        while (_deletions.TryTakeCommitted(deleted, out var deletion))
+        {
+            _confirmedStart = Offset.Max(_confirmedStart, deleted);
+            AnswerDeletion(deletion, ErrorCode.None);
+        }
     }
 }
 

@@ -110,11 +110,11 @@ internal abstract class ReplicaState
         return new OfflineState(this);
     }
 
-    /// <summary>Answers all delayed requests: produces with <paramref name="error"/>, fetches so that they read again.</summary>
+    /// <summary>Answers all delayed requests: produces and deletions with an error, fetches so that they read again.</summary>
     /// <remarks>The records of the produces stay in the log and may still be committed.</remarks>
     public void EndDelayedRequests(ErrorCode error)
     {
-        (this as LeaderState)?.EndProduces(error);
+        (this as LeaderState)?.EndWrites(error);
         _fetches.ReadAgain(_effects);
     }
 
@@ -213,6 +213,9 @@ internal abstract class ReplicaState
     public void AnswerProduce(Ticket produce, ErrorCode error) =>
         _effects.Enqueue(new(ReplicaEffectKind.AnswerProduce, produce, error, 0));
 
+    private protected void AnswerDeletion(Ticket deletion, ErrorCode error) =>
+        _effects.Enqueue(new(ReplicaEffectKind.AnswerDeletion, deletion, error, 0));
+
     /// <summary>Notes that the log has grown. Fetches that read to the log end can read the new records now, and consumers when they are
     /// committed.</summary>
     private protected void AddRecords(Offset end, int bytes)
@@ -270,6 +273,9 @@ internal enum ReplicaEffectKind : byte
     /// produce.</summary>
     AnswerProduce,
 
+    /// <summary>Works like <see cref="AnswerProduce"/>, for a deletion of records.</summary>
+    AnswerDeletion,
+
     /// <summary>The delayed fetch can read <see cref="ReplicaEffect.Bytes"/> more. It keeps waiting until it is
     /// removed.</summary>
     FetchProgress,
@@ -279,5 +285,5 @@ internal enum ReplicaEffectKind : byte
     FetchAgain,
 }
 
-/// <param name="Request">The produce or fetch.</param>
+/// <param name="Request">The produce, deletion or fetch.</param>
 internal readonly record struct ReplicaEffect(ReplicaEffectKind Kind, Ticket Request, ErrorCode Error, long Bytes);

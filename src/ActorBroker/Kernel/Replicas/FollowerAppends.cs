@@ -18,11 +18,13 @@ internal sealed class FollowerAppends(
 
     private bool _isThrottled;
 
-    /// <summary>The end of the last compaction that the fetcher knows.</summary>
-    private Offset _reportedCleaned;
+    /// <summary>The <see cref="Cleaned"/> offsets that the fetcher knows.</summary>
+    private (Offset LogStart, Offset UpTo) _reported;
 
     /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => disk.PartitionLog!;
+
+    private (Offset LogStart, Offset UpTo) Cleaned => (PartitionLog.Manifest.LogStart, PartitionLog.Compaction.CleanedUpTo);
 
     /// <summary>Starts to copy from the leader.</summary>
     public void Start(bool isThrottled)
@@ -36,20 +38,7 @@ internal sealed class FollowerAppends(
             return;
         }
         _isThrottled = isThrottled;
-        _reportedCleaned = PartitionLog.Compaction.CleanedUpTo;
-        var position = new FollowedPartition(
-            replica.Topic, replica.Partition.Partition, follower.LeaderEpoch, follower.LogEnd, PartitionLog.LastEpoch)
-        {
-            LogStart = follower.LogStart,
-            CleanedUpTo = _reportedCleaned,
-            IsThrottled = isThrottled,
-        };
-        environment.Fetchers.Tell(
-            new ReplicaFetchers.Follow(replica.Id, replica.Partition, follower.Leader, position, replica.Actor)
-            {
-                Directory = environment.Logs.DirectoryOf(replica.Partition),
-            },
-            replica.Actor);
+        Follow();
     }
 
     public void Stop() => environment.Fetchers.Tell(new ReplicaFetchers.Unfollow(replica.Id), replica.Actor);
@@ -61,12 +50,28 @@ internal sealed class FollowerAppends(
         environment.Fetchers.Tell(new ReplicaFetchers.Throttle(replica.Id, isThrottled), replica.Actor);
     }
 
-    /// <summary>Reports the end of the last compaction to the leader, if a compaction or a truncation has changed it.</summary>
+    /// <summary>Reports the durable log start and the end of the last compaction to the leader, if they have changed.</summary>
     public void ReportCleaned()
     {
-        if (_reportedCleaned == PartitionLog.Compaction.CleanedUpTo) return;
-        _reportedCleaned = PartitionLog.Compaction.CleanedUpTo;
-        environment.Fetchers.Tell(new ReplicaFetchers.Cleaned(replica.Id, _reportedCleaned), replica.Actor);
+        if (_reported == Cleaned) return;
+        _reported = Cleaned;
+        environment.Fetchers.Tell(new ReplicaFetchers.Cleaned(replica.Id, _reported.LogStart, _reported.UpTo), replica.Actor);
+    }
+
+    /// <summary>Begins to lower a log start that is above the leader's. Responses and repairs take the further steps.</summary>
+    public void Maintained()
+    {
+        ReportCleaned();
+        if (disk.IsFull) return;
+        follower.CompareStarts(PartitionLog.ExpiredBelow);
+        if (follower.FetchOffset < follower.LogEnd && _unflushed is null) Follow();
+        else LowerLogStart();
+    }
+
+    public void Repaired()
+    {
+        ReportCleaned();
+        LowerLogStart();
     }
 
     public void Apply(FetchedPartition fetched)
@@ -77,6 +82,7 @@ internal sealed class FollowerAppends(
             Processed(fetched, succeeded: false);
             return;
         }
+        follower.Responded(fetched.Outcome, fetched.LogStart);
         switch (fetched.Outcome)
         {
             case FetchOutcome.Append: Append(fetched); break;
@@ -113,6 +119,24 @@ internal sealed class FollowerAppends(
         _unflushed = null;
     }
 
+    private void Follow()
+    {
+        _reported = Cleaned;
+        var position = new FollowedPartition(
+            replica.Topic, replica.Partition.Partition, follower.LeaderEpoch, follower.FetchOffset, PartitionLog.LastEpoch)
+        {
+            LogStart = _reported.LogStart,
+            CleanedUpTo = _reported.UpTo,
+            IsThrottled = _isThrottled,
+        };
+        environment.Fetchers.Tell(
+            new ReplicaFetchers.Follow(replica.Id, replica.Partition, follower.Leader, position, replica.Actor)
+            {
+                Directory = environment.Logs.DirectoryOf(replica.Partition),
+            },
+            replica.Actor);
+    }
+
     private void Append(FetchedPartition fetched)
     {
         if (follower.MissesRemovals(
@@ -145,7 +169,7 @@ internal sealed class FollowerAppends(
         // The log start may be within a batch after DeleteRecords. A log without undeleted records then starts with the whole batch.
         var isEmpty = PartitionLog.LogEndOffset <= Offset.Max(PartitionLog.LogStartOffset, fetched.LogStart);
         if (isEmpty && RecordBatchHeader.TryRead(fetched.Records.Span, out var first)
-            && first.BaseOffset < fetched.FetchOffset && first.NextOffset > fetched.FetchOffset)
+            && first.BaseOffset < follower.LogEnd && first.NextOffset > fetched.FetchOffset)
             StartAt(first.BaseOffset, fetched);
         else Write(fetched);
     }
@@ -196,6 +220,7 @@ internal sealed class FollowerAppends(
     {
         PartitionLog.Compaction.AdvanceRemovedBelow(fetched.Compaction.RemovedBelow);
         follower.Appended(PartitionLog.LogEndOffset, fetched.HighWatermark, fetched.Records.Length);
+        ReportCleaned();
         Processed(fetched, succeeded: true);
         AdvanceLogStart(fetched.LogStart);
     }
@@ -204,11 +229,24 @@ internal sealed class FollowerAppends(
     {
         var start = Offset.Min(leaderStart, follower.HighWatermark);
         if (start > follower.LogStart) DeleteBefore(start);
+        else LowerLogStart();
     }
 
-    private void DeleteBefore(Offset start) => disk.TryRun(
-        "advancing the log start offset", () => PartitionLog.AdvanceLogStart(start, environment.NowMs),
-        _ => follower.AdvanceLogStart(PartitionLog.LogStartOffset));
+    private void DeleteBefore(Offset start) => MoveLogStart(() => PartitionLog.AdvanceLogStart(start, environment.NowMs));
+
+    private void LowerLogStart()
+    {
+        if (follower.LowerStart is { } start && !disk.IsFull && PartitionLog.CanLowerLogStart) LowerTo(start);
+    }
+
+    private void LowerTo(Offset start) => MoveLogStart(() => PartitionLog.LowerLogStart(start));
+
+    private void MoveLogStart(Action move) => disk.TryRun("moving the log start offset", move, _ =>
+    {
+        if (PartitionLog.IsOffline) return;
+        follower.StartsAt(PartitionLog.LogStartOffset);
+        ReportCleaned();
+    });
 
     private Offset TruncationOffset(FetchedPartition fetched)
     {
@@ -278,6 +316,8 @@ internal sealed class FollowerAppends(
     }
 
     private void Processed(FetchedPartition fetched, bool succeeded) => fetched.Fetcher.Tell(
-        new FetchProcessed(fetched, succeeded, PartitionLog.LogStartOffset, PartitionLog.LogEndOffset, PartitionLog.LastEpoch),
+        new FetchProcessed(
+            fetched, succeeded, follower.FetchOffset < follower.LogEnd ? follower.FetchOffset : PartitionLog.LogEndOffset,
+            PartitionLog.LastEpoch),
         replica.Actor);
 }

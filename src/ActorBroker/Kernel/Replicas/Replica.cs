@@ -120,6 +120,9 @@ internal static class Replica
         /// <summary>If set, records of later leader epochs stay. <see cref="Before"/> then refers to the log as it was in this epoch, and
         /// new records may have reused its offsets after an unclean election or a power cut.</summary>
         public Epoch LastEpoch { get; init; } = Epoch.None;
+
+        /// <summary>If set, the answer waits this long for the followers. Otherwise a change of leaders may undo the deletion.</summary>
+        public TimeSpan? Timeout { get; init; }
     }
 
     public sealed record RecordsDeleted(ErrorCode Error, Offset LogStart);

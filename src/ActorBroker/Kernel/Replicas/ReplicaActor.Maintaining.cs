@@ -1,13 +1,17 @@
+using ActorBroker.Core;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
+using Akka.Actor;
 
 namespace ActorBroker.Replicas;
 
 /// <summary>This part lends the log to retention, compaction, moves, deletions and repairs.</summary>
 internal sealed partial class ReplicaActor
 {
+    /// <summary>The senders of the deletions that wait for the followers.</summary>
+    private readonly TicketTable<IActorRef> _deletions = new();
     private ReplicaRetention? _retention;
 
     private void Maintain(Replica.Maintain maintain)
@@ -25,6 +29,7 @@ internal sealed partial class ReplicaActor
         {
             _state!.AdvanceLogStart(log.LogStartOffset);
             _disk.FlushIfDue(); // Maintenance may have closed a segment, which is compacted only after a flush.
+            if (_state is FollowerState) _followerAppends!.Maintained();
         });
     }
 
@@ -90,8 +95,9 @@ internal sealed partial class ReplicaActor
         {
             _state!.AdvanceLogStart(log.LogStartOffset); // The start may have moved before a failure.
             if (succeeded) Log.RecordsDeleted(_environment.Log, _replica!.Partition, log.LogStartOffset);
-            asker.Tell(
-                new Replica.RecordsDeleted(succeeded ? ErrorCode.None : ErrorCode.KafkaStorageError, log.LogStartOffset), Self);
+            if (succeeded && delete.Timeout is { } timeout && _state is LeaderState leader)
+                leader.DelayDeletion(_deletions.Add(asker), _environment.Now + timeout);
+            else asker.Tell(new Replica.RecordsDeleted(succeeded ? ErrorCode.None : ErrorCode.KafkaStorageError, log.LogStartOffset), Self);
         });
     }
 
@@ -117,7 +123,7 @@ internal sealed partial class ReplicaActor
         _disk.TryRun("repairing", () => isDone = step.Work(), succeeded =>
         {
             _leaderAppends?.ForgetKeys(); // The known sequence numbers may lack those of the repaired records.
-            if (_state is FollowerState) _followerAppends!.ReportCleaned();
+            if (_state is FollowerState) _followerAppends!.Repaired();
             asker.Tell(new Replica.RepairStepDone(succeeded && isDone), Self);
         });
     }

@@ -353,6 +353,9 @@ internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
             switch (effect.Kind)
             {
                 case ReplicaEffectKind.AnswerProduce: _leaderAppends!.Answer(effect.Request, effect.Error); break;
+                case ReplicaEffectKind.AnswerDeletion:
+                    _deletions.Take(effect.Request).Tell(new Replica.RecordsDeleted(effect.Error, state.LogStart), Self);
+                    break;
                 case ReplicaEffectKind.FetchProgress: _reads!.Progress(state, effect.Request, effect.Bytes); break;
                 case ReplicaEffectKind.FetchAgain: _reads!.ReadAgain(state, effect.Request); break;
                 default: throw new InvalidOperationException($"Unknown effect {effect.Kind}.");

@@ -8,6 +8,9 @@ internal static class ReplicaRequests
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
+    public static TimeSpan TimeoutOf(int timeoutMs) =>
+        timeoutMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(timeoutMs, DefaultTimeout.TotalMilliseconds)) : DefaultTimeout;
+
     /// <summary>Returns the replica's answer, or the result of <paramref name="failed"/> if this broker has no such replica, has no lease,
     /// or gets no answer in time.</summary>
     public static async Task<T> AskAsync<T>(
@@ -17,9 +20,7 @@ internal static class ReplicaRequests
         if (!replicas.Lease.IsHeld) return failed(ErrorCode.NotLeaderOrFollower);
         try
         {
-            var timeout = timeoutMs > 0
-                ? TimeSpan.FromMilliseconds(Math.Min(timeoutMs, DefaultTimeout.TotalMilliseconds)) : DefaultTimeout;
-            return await replica.Actor.Ask<T>(question, timeout).ConfigureAwait(false);
+            return await replica.Actor.Ask<T>(question, TimeoutOf(timeoutMs)).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {

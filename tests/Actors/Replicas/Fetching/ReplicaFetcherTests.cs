@@ -233,7 +233,7 @@ public sealed class ReplicaFetcherTests() : TestKit(
             new(Orders, partition), new("orders", partition), One, PositionOf(partition, epoch, next, lastEpoch), TestActor));
 
     private static void Process(FetchedPartition fetched, long next, int lastEpoch = -1) =>
-        fetched.Fetcher.Tell(new FetchProcessed(fetched, Succeeded: true, Offset.Zero, new(next), new(lastEpoch)));
+        fetched.Fetcher.Tell(new FetchProcessed(fetched, Succeeded: true, new(next), new(lastEpoch)));
 
     private static FetchResponse.PartitionHead Head(
         int partition, ErrorCode error = ErrorCode.None, long highWatermark = 0) =>

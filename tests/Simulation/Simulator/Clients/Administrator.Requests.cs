@@ -129,8 +129,6 @@ internal sealed partial class Administrator
         var answer = await link.AskAsync(
             new DeleteRecordsRequest([new(partition.Topic, [new(partition.Partition, before)])], TimeoutMs),
             DeleteRecordsVersion, MaxWait);
-        var error = answer.Topics[0].Partitions[0].ErrorCode;
-        Check($"no records of {partition} before {before}", error);
-        if (error == ErrorCode.None) recorder.Deleted(partition, before);
+        Check($"no records of {partition} before {before}", answer.Topics[0].Partitions[0].ErrorCode);
     }
 }

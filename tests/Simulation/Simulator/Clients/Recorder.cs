@@ -26,7 +26,6 @@ internal sealed class Recorder(SimulatedWorld world, StorageOracle? oracle = nul
     private readonly Dictionary<TopicPartition, Offset> _acknowledgedEnds = [];
     private readonly Dictionary<(string Group, TopicPartition Partition), Offset> _committed = [];
     private readonly Dictionary<TopicPartition, Offset> _deleted = [];
-    private readonly List<(TopicPartition Partition, Offset Before)> _unconfirmedDeletions = [];
     private ulong _hash = 14695981039346656037;
 
     /// <summary>The cluster is complete. A commit before that would create the offsets topic with fewer replicas.</summary>
@@ -174,17 +173,8 @@ internal sealed class Recorder(SimulatedWorld world, StorageOracle? oracle = nul
     public IEnumerable<string> AcknowledgedValues(TopicPartition partition) =>
         _produced.Where(attempt => attempt.Acknowledged?.Partition == partition).Select(attempt => attempt.Value);
 
-    public void Deleting(TopicPartition partition, Offset before)
-    {
+    public void Deleting(TopicPartition partition, Offset before) =>
         _deleted[partition] = Protocol.Offset.Max(DeletedBefore(partition), before);
-        _unconfirmedDeletions.Add((partition, before));
-    }
-
-    public void Deleted(TopicPartition partition, Offset before) => _unconfirmedDeletions.Remove((partition, before));
-
-    /// <summary>The highest offset of a deletion that has failed or got no response; zero: none.</summary>
-    public Offset UnconfirmedDeletionOf(TopicPartition partition) => _unconfirmedDeletions.Where(each => each.Partition == partition)
-        .Select(each => each.Before).Aggregate(Protocol.Offset.Zero, Protocol.Offset.Max);
 
     /// <summary>The administrator may have deleted the records below this offset.</summary>
     public Offset DeletedBefore(TopicPartition partition) => _deleted.GetValueOrDefault(partition);

@@ -59,7 +59,7 @@ public sealed class CompactionBoundsTests
         partitions.Add(new FollowedPartition(new(7), 0, KnownEpoch, new(9), KnownEpoch));
         Assert.Equal(1, Changed());
         Assert.Equal(0, Changed());
-        partitions.SetCleaned(new(7), 0, new(5));
+        partitions.SetCleaned(new(7), 0, Offset.Zero, new(5));
         Assert.Equal(1, Changed());
 
         int Changed()

@@ -29,7 +29,7 @@ public sealed class FollowerSessionTests
                 var partition = partitions.Find(Orders, which);
                 if (what < 2) partitions.Add(Partition(which, what));
                 else if (what == 2) partitions.Remove(Orders, which);
-                else if (what == 3) partitions.SetCleaned(Orders, which, new(Math.Abs((long)step)));
+                else if (what == 3) partitions.SetCleaned(Orders, which, Offset.Zero, new(Math.Abs((long)step)));
                 else if (what == 4)
                 {
                     now = now + Backoff;

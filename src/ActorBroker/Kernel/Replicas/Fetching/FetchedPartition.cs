@@ -40,12 +40,10 @@ internal sealed class FetchedPartition(FollowedPartition position, FetchOutcome 
 
     /// <summary>Answers the fetcher that no replica will process the response.</summary>
     public void Refuse() => Fetcher.Tell(
-        new FetchProcessed(this, Succeeded: false, Position.LogStart, FetchOffset, Position.LastFetchedEpoch), ActorRefs.NoSender);
+        new FetchProcessed(this, Succeeded: false, FetchOffset, Position.LastFetchedEpoch), ActorRefs.NoSender);
 }
 
 /// <param name="Succeeded">False if the log could not be changed, or the replica no longer follows in this leader epoch.</param>
-/// <param name="LogStart">The follower's log start offset.</param>
-/// <param name="LogEnd">The follower's log end offset.</param>
+/// <param name="LogEnd">The next fetch offset, which is normally the follower's log end.</param>
 /// <param name="LastEpoch">The epoch of the follower's last record.</param>
-internal sealed record FetchProcessed(
-    FetchedPartition Fetched, bool Succeeded, Offset LogStart, Offset LogEnd, Epoch LastEpoch);
+internal sealed record FetchProcessed(FetchedPartition Fetched, bool Succeeded, Offset LogEnd, Epoch LastEpoch);

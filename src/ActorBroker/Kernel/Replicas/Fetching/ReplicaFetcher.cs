@@ -97,7 +97,9 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
                 break;
             case ReplicaFetchers.Unfollow(var id): Remove(id); break;
             case ReplicaFetchers.Throttle(var id, var isThrottled): _partitions.SetThrottled(id.Topic, id.Partition, isThrottled); break;
-            case ReplicaFetchers.Cleaned(var id, var upTo): _partitions.SetCleaned(id.Topic, id.Partition, upTo); break;
+            case ReplicaFetchers.Cleaned(var id, var logStart, var upTo):
+                _partitions.SetCleaned(id.Topic, id.Partition, logStart, upTo);
+                break;
             case Address address: Connect(address); break;
             case Timer: break;
             default: Unhandled(message); break;
@@ -280,7 +282,6 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
         var frame = processed.Fetched.Frame!;
         frame.Release();
         if (frame.Users == 0) _frames.Remove(frame);
-        partition.LogStart = processed.LogStart;
         if (processed.Succeeded) _partitions.Processed(partition, processed.LogEnd, processed.LastEpoch);
         else _partitions.Failed(partition, processed.LogEnd, processed.LastEpoch, Now);
     }

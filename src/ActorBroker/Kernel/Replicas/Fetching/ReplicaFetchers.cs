@@ -38,8 +38,8 @@ internal sealed class ReplicaFetchers : ReceiveActor
     /// <summary>A replica reports whether the quota applies to it (KIP-73).</summary>
     public sealed record Throttle(ReplicaId Id, bool IsThrottled);
 
-    /// <summary>A replica has compacted its log up to this offset. The next fetch reports the offset to the leader.</summary>
-    public sealed record Cleaned(ReplicaId Id, Offset UpTo);
+    /// <summary>A replica has stored this log start, and compacted its log up to this offset. The next fetch reports both.</summary>
+    public sealed record Cleaned(ReplicaId Id, Offset LogStart, Offset UpTo);
 
     public static Props Props(FetcherEnvironment environment) => Akka.Actor.Props.Create(() => new ReplicaFetchers(environment));
 

@@ -39,7 +39,8 @@ internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<
             : replica.Rules is { AllowsDeletion: true, IsMirrored: false } ? ErrorCode.None : ErrorCode.PolicyViolation;
         var deleted = refusal is not ErrorCode.None
             ? new Replica.RecordsDeleted(refusal, Offset.None)
-            : await replicas.AskAsync(topic, requested.Index, new Replica.DeleteRecords(requested.Offset),
+            : await replicas.AskAsync(topic, requested.Index,
+                new Replica.DeleteRecords(requested.Offset) { Timeout = ReplicaRequests.TimeoutOf(request.TimeoutMs) },
                 static error => new Replica.RecordsDeleted(error, Offset.None), request.TimeoutMs).ConfigureAwait(false);
         AuditLog.Changed(
             context, $"deletion of records in {new TopicPartition(topic, requested.Index)} below {requested.Offset}", deleted.Error);
