@@ -61,7 +61,7 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
         else if (!_leaderEndAtLastFetch.IsNone && end >= _leaderEndAtLastFetch && _lastFetchAt > _caughtUpAt)
             _caughtUpAt = _lastFetchAt;
         LogEnd = end;
-        LogStart = start;
+        LogStart = Offset.Max(start, Offset.Zero); // A fetch may omit it.
         _leaderEndAtLastFetch = leaderEnd;
         _lastFetchAt = now;
     }
