@@ -57,6 +57,7 @@ internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, Produc
     {
         var indexes = new OldIndexes(place.Files, place.Directory, segment.BaseOffset);
         var indexed = indexes.ReadOffsets();
+        var recorded = new Lazy<ILookup<Offset, AbortedTransaction>>(() => indexes.ReadAborts().ToLookup(abort => abort.LastOffset));
         var framed = (Position: 0L, Offset: segment.BaseOffset);
         var isContradicted = false;
         // A bad sector may be readable next time, so recovery gets the rest of the segment.
@@ -68,7 +69,7 @@ internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, Produc
                 && indexed.GetValueOrDefault(walk.Position, batch.LastOffset) != batch.LastOffset;
             if (isContradicted) continue;
             if (walk.Position > framed.Position) AddHole(walk.Position, batch.BaseOffset);
-            Add(segment, walk, writtenMs);
+            Add(segment, walk, recorded, writtenMs);
             framed = (walk.EndPosition, batch.NextOffset);
         }
         if (walk.HasUnreadableBlocks) MarkStale(segment);
@@ -88,12 +89,17 @@ internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, Produc
         }
     }
 
-    private void Add(LogSegment segment, BatchWalk walk, long writtenMs)
+    /// <param name="recorded">The old index by its markers. After a hole, only it knows where an aborted transaction began.</param>
+    private void Add(LogSegment segment, BatchWalk walk, Lazy<ILookup<Offset, AbortedTransaction>> recorded, long writtenMs)
     {
         var header = walk.Header;
         var batch = StagedBatch.Of(header, walk.Bytes);
         var aborted = producers.Update(header, writtenMs, header.Attributes.IsControl ? ControlRecord.Of(walk.Bytes) : null);
-        segment.Add(batch, batch.IsAbort && StaleFrom.IsNone ? Abort.Of(header, aborted) : null, writtenMs);
+        var abort = !batch.IsAbort ? null
+            : StaleFrom.IsNone ? Abort.Of(header, aborted)
+            : recorded.Value[header.LastOffset].Where(entry => entry.ProducerId == header.ProducerId)
+                .Select(entry => (Abort?)new Abort(entry, header.ProducerEpoch)).FirstOrDefault();
+        segment.Add(batch, abort, writtenMs);
         if (header.Attributes.IsTransactional) _producerEpochs[header.ProducerId] = header.ProducerEpoch;
         if (header.LeaderEpoch > Epochs.Latest) Epochs = Epochs.Assign(header.LeaderEpoch, header.BaseOffset);
     }

@@ -110,6 +110,12 @@ internal sealed class ConvertedDirectory
 
     public static List<byte[]> WithRecords(PartitionLog log) => log.ReadAll().FindAll(batch => TestBatch.Header(batch).RecordCount > 0);
 
+    public static byte[] Transactional(long producer) => CompactionKit.Batch(
+        new RecordBatchOptions { ProducerId = producer, ProducerEpoch = 3, BaseSequence = 0, IsTransactional = true }, ("k", "v"));
+
+    public static byte[] Marker(long producer, ControlRecordType type) =>
+        new ControlRecord(type, 1).ToBatch(TestBatch.Time, producer, producerEpoch: 3);
+
     private static void WriteOrders(PartitionLog log)
     {
         log.Append(TestBatch.Idempotent(producerId: 6, epoch: 0, sequence: 0)); // Only snapshots remember this producer.
@@ -131,10 +137,4 @@ internal sealed class ConvertedDirectory
         log.Commit();
         Assert.True(log.Compact());
     }
-
-    private static byte[] Transactional(long producer) => CompactionKit.Batch(
-        new RecordBatchOptions { ProducerId = producer, ProducerEpoch = 3, BaseSequence = 0, IsTransactional = true }, ("k", "v"));
-
-    private static byte[] Marker(long producer, ControlRecordType type) =>
-        new ControlRecord(type, 1).ToBatch(TestBatch.Time, producer, producerEpoch: 3);
 }

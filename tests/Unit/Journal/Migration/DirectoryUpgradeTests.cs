@@ -136,6 +136,30 @@ public sealed class DirectoryUpgradeTests
         using (range) Assert.Equal(AbortingProducer, Assert.Single(aborted).ProducerId);
     }
 
+    [Fact]
+    public void A_corrupt_commit_marker_does_not_make_its_transaction_part_of_the_next_aborted_one()
+    {
+        var current = new ConvertedDirectory();
+        var partition = new TopicPartition("transfers", 0);
+        var written = current.Open();
+        var original = OpenLog(written, partition);
+        foreach (var outcome in (ControlRecordType[])[ControlRecordType.Commit, ControlRecordType.Abort])
+        {
+            original.Append(Transactional(AbortingProducer));
+            original.Append(Marker(AbortingProducer, outcome));
+        }
+        written.Close(clean: true);
+        current.Downgrade();
+        current.Files.FlipBit(PathOf(partition, 0), 8 * (Transactional(AbortingProducer).Length + RecordBatchHeader.SizeBytes));
+
+        using var directory = current.Open();
+        var log = OpenLog(directory, partition);
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+        log.Rebuild();
+
+        Assert.Equal(2, Assert.Single(log.AbortedBetween(log.Segments, Offset.Zero, log.LogEndOffset)).FirstOffset.Value);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
