@@ -16,7 +16,9 @@ internal static class DirectoryInventory
         HashSet<TopicPartition> removed = [];
         foreach (var name in names)
         {
-            if (PartitionFolderName.TryParseRemoved(name, out var partition)) removed.Add(partition);
+            if (PartitionFolderName.TryParseRemoved(name, out var partition) && entries.GetValueOrDefault(partition) is { } owner
+                && (owner.TopicId.IsNone || name.Contains(owner.TopicId.ToString(), StringComparison.Ordinal)))
+                removed.Add(partition);
             if (!PartitionFolderName.TryParse(name, out partition)) continue;
             folders.Add(partition, name);
             var folder = Path.Combine(directory, name);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Migration;
@@ -30,6 +31,7 @@ internal sealed class LogDirectory : IDisposable
     private readonly BackgroundWork _fileWork;
     private readonly ConcurrentDictionary<TopicPartition, FoundPartition> _unopened = new();
     private readonly ConcurrentDictionary<TopicPartition, PartitionLog> _logs = new();
+    private ImmutableHashSet<TopicPartition> _vanished;
 
     private LogDirectory(ILogFileSystem files, string path, DirectoryOwner owner, ILogger logger, IDisposable held)
     {
@@ -59,7 +61,7 @@ internal sealed class LogDirectory : IDisposable
         Found = DirectoryInventory.Take(files, path, _folders, Superblock);
         foreach (var found in Found) _unopened[found.Partition] = found;
         var entries = Superblock.Current.Partitions;
-        Vanished = entries.Where(entry => entry.Value.CopyFolder is null && !Has(entry.Key)).Select(entry => entry.Key).ToHashSet();
+        _vanished = [.. entries.Where(entry => entry.Value.CopyFolder is null && !Has(entry.Key)).Select(entry => entry.Key)];
         WasClosedCleanly = closedInEpoch is not null;
         // Without a checkpoint, the directory can't notice that a log has lost its end, so it vouches for none of them.
         ClosedInEpoch = Found.All(found => entries.ContainsKey(found.Partition)) ? closedInEpoch ?? -1 : -1;
@@ -86,7 +88,7 @@ internal sealed class LogDirectory : IDisposable
 
     /// <summary>The partitions that had been written, but had no folder when the directory was opened. Only a log that is created here
     /// again notices what it has lost.</summary>
-    public IReadOnlySet<TopicPartition> Vanished { get; }
+    public IReadOnlySet<TopicPartition> Vanished => _vanished;
 
     /// <summary>The logs that were opened.</summary>
     public IEnumerable<PartitionLog> Logs => _logs.Values;
@@ -301,6 +303,10 @@ internal sealed class LogDirectory : IDisposable
         });
         _folders.Remove(partition);
         _logs.TryRemove(partition, out _);
-        Forget(partition);
+        var owner = Superblock.Current.Partitions.GetValueOrDefault(partition)?.TopicId ?? TopicId.None;
+        // A folder of another topic has taken the place of the partition's own. The entry is the evidence of that loss.
+        if (_unopened.TryRemove(partition, out var found) && !found.TopicId.IsNone && !owner.IsNone && found.TopicId != owner)
+            ImmutableInterlocked.Update(ref _vanished, all => all.Add(partition));
+        else Forget(partition);
     }
 }

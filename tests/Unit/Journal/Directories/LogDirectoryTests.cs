@@ -302,6 +302,27 @@ public sealed class LogDirectoryTests
         Assert.Equal((false, bytes), (directory.Reserve.IsFull, _files.ReadAll(Reserve).Length));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_folder_of_an_earlier_topic_does_not_hide_that_its_successor_has_lost_its_own(bool takesItsPlace)
+    {
+        var successor = new TopicId(43);
+        var directory = Open();
+        WriteAndClose(directory, Orders);
+        directory.Delete(Orders, Id);
+        directory.OpenLog(Orders, successor, LogConfig.Default, TestBatch.Time).AppendMany(5);
+        directory.Close(clean: true);
+        _files.DeleteDirectory("/data/orders-0");
+        if (takesItsPlace) _files.RenameDirectory("/data/" + PartitionFolderName.OfDeleted(Orders, Id.ToString()), "/data/orders-0");
+
+        using var reopened = Open();
+        if (takesItsPlace) reopened.RenameStray(Orders, Id.ToString());
+
+        Assert.Contains(Orders, reopened.Vanished);
+        Assert.Equal(5, reopened.OpenLog(Orders, successor, LogConfig.Default, TestBatch.Time).Damage.LostTail?.Flushed.Value);
+    }
+
     [Fact]
     public void Deleting_many_partitions_writes_the_superblock_once()
     {
