@@ -87,4 +87,8 @@ internal static partial class Log
         "{Directory}: lowered the log start to offset {Start}, because the leader still has these records. They count as corrupt until "
         + "they have been copied")]
     public static partial void StartLowered(ILogger logger, string directory, long start);
+
+    [LoggerMessage(1019, LogLevel.Error,
+        "{Directory} contained segments of another partition or of a deleted topic. They have been moved to {Stray}")]
+    public static partial void ForeignSegments(ILogger logger, string directory, string stray);
 }

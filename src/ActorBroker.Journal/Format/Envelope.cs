@@ -21,6 +21,7 @@ internal enum EnvelopeKind : byte
     VoterSnapshot = 10,
     Voters = 11,
     ForwardingProgress = 12,
+    SegmentLabel = 13,
     ScrubSchedule = 14,
 }
 

@@ -20,11 +20,11 @@ internal sealed class FrameView(int count, in Frame last)
     public readonly Frame Last = last;
 }
 
-/// <summary>The <c>.frames</c> file of a segment: a <see cref="FlushedMark"/>, and then the frames. The last frame grows with each append,
-/// and is overwritten in place. One owner writes, and any thread may read.</summary>
+/// <summary>The <c>.frames</c> file of a segment: a <see cref="FlushedMark"/> and a <see cref="SegmentLabel"/>, and then the frames.
+/// The last frame grows with each append, and is overwritten in place. One owner writes, and any thread may read.</summary>
 internal sealed class FrameFile
 {
-    private readonly uint _salt;
+    private readonly SegmentLabel _label;
 
     /// <summary>All frames except the last.</summary>
     private readonly EntryFile _entries;
@@ -39,11 +39,15 @@ internal sealed class FrameFile
     /// <summary>True if an unflushed frame has a gap in its offsets, which the batches alone could not confirm.</summary>
     private bool _hasGap;
     private volatile bool _isDamaged;
+    private bool _lacksLabel;
+    private volatile Origin _origin;
 
-    public FrameFile(ILogFileSystem files, string path, uint salt, Offset baseOffset, FrameView known)
+    public FrameFile(ILogFileSystem files, string path, SegmentLabel label, Offset baseOffset, FrameView known)
     {
-        _salt = salt;
-        _entries = new(files, path, EnvelopeKind.Frame, salt, Frame.EntryBytes, reserved: 1);
+        _label = label;
+        _lacksLabel = known.Count == 0;
+        _origin = known.Count == 0 ? Origin.Trusted : Origin.Unchecked;
+        _entries = new(files, path, EnvelopeKind.Frame, label.Salt, Frame.EntryBytes, reserved: 1);
         _entries.Expect(Math.Max(known.Count - 1, 0));
         BaseOffset = baseOffset;
         _view = known;
@@ -51,7 +55,20 @@ internal sealed class FrameFile
         _count = known.Count;
     }
 
+    private enum Origin
+    {
+        /// <summary>The manifest has sealed the segment, and the label has not been read yet.</summary>
+        Unchecked,
+        Trusted,
+
+        /// <summary>The file is of a deleted topic with the same name, so its frames would pass their checksums.</summary>
+        OtherTopic,
+    }
+
     public Offset BaseOffset { get; }
+
+    /// <summary>The label that <see cref="Load"/> has found, if it is that of another segment.</summary>
+    public SegmentLabel? ForeignLabel { get; private set; }
 
     public SharedFile Shared => _entries.Shared;
 
@@ -85,7 +102,10 @@ internal sealed class FrameFile
         }
         Publish();
         _entries.ReadFile(0, entry);
-        return Envelope.TryOpen(entry, EnvelopeKind.FlushedMark, _salt, out var mark)
+        var label = SegmentLabel.Read(entry);
+        _lacksLabel = label != _label;
+        ForeignLabel = label?.Conflicts(_label) == true ? label : null;
+        return Envelope.TryOpen(entry, EnvelopeKind.FlushedMark, _label.Salt, out var mark)
             ? new(BinaryPrimitives.ReadInt32BigEndian(mark), new(BinaryPrimitives.ReadInt64BigEndian(mark[sizeof(int)..])))
             : null;
     }
@@ -138,6 +158,11 @@ internal sealed class FrameFile
     /// <summary>Writes the new frames, without a flush.</summary>
     public void WriteOut()
     {
+        if (_lacksLabel && _count > 0)
+        {
+            Shared.Write(_label.ToBytes(), SegmentLabel.Position);
+            _lacksLabel = false;
+        }
         if (_isLastWritten)
         {
             _entries.WriteOut();
@@ -165,18 +190,32 @@ internal sealed class FrameFile
         Span<byte> entry = stackalloc byte[Envelope.HeaderBytes + sizeof(int) + sizeof(long)];
         BinaryPrimitives.WriteInt32BigEndian(entry[Envelope.HeaderBytes..], mark.Truncations);
         BinaryPrimitives.WriteInt64BigEndian(entry[^sizeof(long)..], mark.End.Value);
-        Envelope.Seal(entry, EnvelopeKind.FlushedMark, _salt);
+        Envelope.Seal(entry, EnvelopeKind.FlushedMark, _label.Salt);
         file.Write(entry, 0);
     }
 
     /// <inheritdoc cref="EntryFile.Read"/>
-    public void Read(int first, Span<byte> entries) => _entries.Read(first, entries);
+    public void Read(int first, Span<byte> entries)
+    {
+        if (_origin == Origin.Unchecked && first < FirstInMemory) _origin = ReadOrigin();
+        if (_origin == Origin.OtherTopic && first < FirstInMemory) entries.Clear();
+        else _entries.Read(first, entries);
+    }
 
     public bool TryOpen(ReadOnlySpan<byte> entry, int index, out Frame frame)
     {
         var isIntact = _entries.TryOpen(entry, index, out var content);
         frame = isIntact ? Frame.Read(content, BaseOffset) : default;
         return isIntact;
+    }
+
+    private Origin ReadOrigin()
+    {
+        Span<byte> slot = stackalloc byte[Frame.EntryBytes];
+        _entries.ReadFile(0, slot);
+        return SegmentLabel.Read(slot) is { } label && label.Salt == _label.Salt && label.Conflicts(_label)
+            ? Origin.OtherTopic
+            : Origin.Trusted;
     }
 
     private void BeginFrame()

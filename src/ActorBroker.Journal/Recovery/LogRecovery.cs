@@ -43,7 +43,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
 
     private Offset DurableEnd => Offset.Max(_known.Flushed, _known.HighWatermark);
 
-    /// <summary>Changes only frames. The caller truncates the log to <see cref="RecoveredLog.End"/>.</summary>
+    /// <summary>Changes only frames, and removes foreign segments. The caller truncates the log to <see cref="RecoveredLog.End"/>.</summary>
     public RecoveredLog Run()
     {
         try
@@ -69,6 +69,12 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         _serial = manifest.Segments.Select(listed => listed.Id.Serial).Append(_folder.HighestSerial).Max();
         if (!manifest.StaleFrom.IsNone) _damage.MarkStale(manifest.StaleFrom);
         LoadSegments(manifest);
+        if (_segments.FindAll(segment => ForeignSegments.IsForeign(place, segment)) is [_, ..] foreign)
+        {
+            foreach (var segment in _segments) segment.Dispose();
+            ForeignSegments.MoveOut(place, foreign.ConvertAll(segment => segment.Id), logger);
+            return new LogRecovery(place, config, checkpoint, nowMs, logger).Run();
+        }
         _known = Evidence(saved);
         if (_segments.Count == 0) _segments.Add(LogSegment.Empty(place, new(_known.LogStart), nowMs));
         _damage.KeepOnly(new(_known.LogStart, new(long.MaxValue)));

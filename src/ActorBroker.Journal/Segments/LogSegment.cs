@@ -33,7 +33,7 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
         Id = id;
         Salt = SaltOf(place, id);
         LogFile = new(place.Files, PathOf(SegmentName.Log));
-        _frames = new(place.Files, PathOf(SegmentName.Frames), Salt, id.BaseOffset, known);
+        _frames = new(place.Files, PathOf(SegmentName.Frames), Label, id.BaseOffset, known);
         Resume();
     }
 
@@ -92,6 +92,8 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
     public bool IsPlaceholder => !HasFiles && Last is { Kind: FrameKind.Hole, Start: 0, Aborts: 0 };
 
     public bool IsInUse => LogFile.IsInUse;
+
+    private SegmentLabel Label => new(Salt, _place.TopicId);
 
     private ref readonly Frame Last => ref _frames.View.Last;
 
@@ -206,7 +208,7 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
     {
         var path = PathOf(SegmentName.Frames) + WholeFile.Temporary;
         _place.Files.Open(path, LogFileMode.CreateEmpty).Dispose();
-        return new(_place.Files, path, Salt, BaseOffset, new(0, Frame.Empty(BaseOffset, LastWriteMs)));
+        return new(_place.Files, path, Label, BaseOffset, new(0, Frame.Empty(BaseOffset, LastWriteMs)));
     }
 
     /// <summary>Switches to the new frames. Readers of the old ones can go on.</summary>
