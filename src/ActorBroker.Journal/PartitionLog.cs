@@ -25,7 +25,7 @@ internal sealed class PartitionLog : IDisposable
 
     internal PartitionLog(LogPlace place, LogConfig config, RecoveredLog recovered, long nowMs, ILogger logger)
     {
-        var (truncations, flushed, highWatermark, logStart, removedBelow) = recovered.Known;
+        var (truncations, flushed, _, logStart, removedBelow) = recovered.Known;
         Place = place;
         Config = config;
         Logger = logger;
@@ -41,7 +41,7 @@ internal sealed class PartitionLog : IDisposable
         Quarantine = new(place.Files, place.Directory, recovered.Folder.HasQuarantine);
         _epochs = recovered.Epochs.TruncatedTo(recovered.End).TruncatedBefore(logStart);
         _logStart = logStart.Value;
-        _highWatermark = Offset.Max(logStart, Offset.Min(highWatermark, recovered.End)).Value;
+        _highWatermark = Offset.Max(logStart, Offset.Min(recovered.HighWatermark, recovered.End)).Value;
         _truncations = truncations;
         ExpiredBelow = recovered.ExpiredBelow;
     }

@@ -4,7 +4,6 @@ using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal.Recovery;
@@ -25,9 +24,6 @@ namespace ActorBroker.Journal.Recovery;
 /// </remarks>
 internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoint checkpoint, long nowMs, ILogger logger)
 {
-    /// <summary>A follower of a compacted log leaves a larger gap between two segments, because its frames could not span it.</summary>
-    private const long LargestMissingRange = int.MaxValue / 2;
-
     private readonly LogFolder _folder = new(place);
     private readonly ManifestFile _file = new(place);
     private readonly LogCorruption _damage = new();
@@ -90,6 +86,10 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             && manifest.Segments.Select(each => each.Id).SequenceEqual(_segments.Select(each => each.Id));
         return new(_folder, _file, isListed ? manifest : null, [.. _segments], _epochs, _known, end, isTorn, _damage, _serial)
         {
+            // A folder that has missed a truncation may have other records than those that were committed later.
+            HighWatermark = checkpoint.Truncations > Math.Max(manifest.Checkpoint.Truncations, _mark?.Truncations ?? 0)
+                ? manifest.Checkpoint.HighWatermark
+                : _known.HighWatermark,
             CleanedUpTo = manifest.CleanedUpTo,
             ExpiredBelow = manifest.ExpiredBelow,
             IsSameBoot = _isSameBoot,
@@ -151,7 +151,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             ReadEpochs(segment);
             if (logBytes > segment.SizeBytes) FrameRest(segment, nextBase);
             segment.Resume();
-            if (nextBase is { } next && next - segment.EndOffset <= LargestMissingRange)
+            // A follower of a compacted log leaves a larger gap between two segments, because its frames could not span it.
+            if (nextBase is { } next && next - segment.EndOffset <= LogSegment.MaxMissingOffsets)
                 InsertMissing(index + 1, new(segment.EndOffset, next));
         }
         else if (segment.Frames.View.Count > 1
@@ -229,9 +230,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         }
         for (var from = missing.From; from < missing.To; from = _segments[index++].EndOffset)
         {
-            var segment = LogSegment.Empty(place, new(from, ++_serial), nowMs);
-            segment.AddHole(RecordBatchHeader.SizeBytes, Offset.Min(missing.To, from + LargestMissingRange), aborts: []);
-            segment.Frames.Publish();
+            var end = Offset.Min(missing.To, from + LogSegment.MaxMissingOffsets);
+            var segment = LogSegment.Missing(place, new(from, ++_serial), end, nowMs);
             _segments.Insert(index, segment);
             AddUnframed(segment, new(from, segment.EndOffset));
         }
@@ -308,6 +308,9 @@ internal sealed record RecoveredLog(
     LogFolder Folder, ManifestFile ManifestFile, Manifest? Saved, LogSegment[] Segments, LeaderEpochs Epochs, LogCheckpoint Known,
     Offset End, bool IsTorn, LogCorruption Damage, int Serial)
 {
+    /// <summary>The records that the segments have below this offset are committed.</summary>
+    public Offset HighWatermark { get; init; }
+
     /// <summary>The end of the last compaction.</summary>
     public Offset CleanedUpTo { get; init; }
 
