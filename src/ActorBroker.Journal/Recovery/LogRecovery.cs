@@ -39,7 +39,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
 
     private Offset DurableEnd => Offset.Max(_known.Flushed, _known.HighWatermark);
 
-    /// <summary>Changes only frames, and removes foreign segments. The caller truncates the log to <see cref="RecoveredLog.End"/>.</summary>
+    /// <summary>Changes only frames, and removes foreign segments. The caller truncates the log to
+    /// <see cref="RecoveredLog.End"/>.</summary>
     public RecoveredLog Run()
     {
         try

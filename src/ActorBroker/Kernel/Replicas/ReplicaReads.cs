@@ -249,7 +249,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             ? log.TryReadCommitted(
                 from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted, read.NeedsRecords, nowMs, verified)
             : log.TryRead(
-                from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd, read.NeedsRecords, nowMs, verified);
+                from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.ReadsToLogEnd, read.NeedsRecords, nowMs,
+                verified);
         if (isFound && read.NeedsRecords && range is { IsEmpty: false, HasRecords: false } && range.EndOffset == upTo)
         {
             range.Dispose();
