@@ -8,7 +8,9 @@ namespace ActorBroker.Journal.Directories;
 internal static class DirectoryInventory
 {
     /// <summary>Also tells <paramref name="folders"/> the names that are taken, and removes the entries of deleted partitions.</summary>
-    public static List<FoundPartition> Take(ILogFileSystem files, string directory, PartitionFolders folders, SuperblockStore superblock)
+    /// <param name="wasClosed">True if the last process saved the superblock as it stopped, so that no entry is outdated.</param>
+    public static List<FoundPartition> Take(
+        ILogFileSystem files, string directory, PartitionFolders folders, SuperblockStore superblock, bool wasClosed)
     {
         var names = files.List(directory).Where(entry => entry.IsDirectory).Select(entry => entry.Name).ToHashSet(StringComparer.Ordinal);
         var entries = superblock.Current.Partitions;
@@ -34,7 +36,7 @@ internal static class DirectoryInventory
             }
             if (found.ContainsKey(partition)) continue;
             // The last process may have stopped between renaming the folder and saving the superblock.
-            if (removed.Contains(partition) && entry.CopyFolder is null) superblock.Remove(partition);
+            if (!wasClosed && removed.Contains(partition) && entry.CopyFolder is null) superblock.Remove(partition);
             else if (!entry.WasWritten) found[partition] = new(partition, entry.TopicId, folders.PathOf(partition)) { HasFolder = false };
         }
         return [.. found.Values.OrderBy(each => each.Partition.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition.Partition)];

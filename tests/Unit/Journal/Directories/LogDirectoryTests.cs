@@ -303,16 +303,20 @@ public sealed class LogDirectoryTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void The_folder_of_an_earlier_topic_does_not_hide_that_its_successor_has_lost_its_own(bool takesItsPlace)
+    [InlineData(43, false, false)]
+    [InlineData(43, true, true)]
+    [InlineData(42, false, true)] // The replica was moved away and back.
+    public void The_folder_of_an_earlier_log_does_not_hide_that_its_successor_has_lost_its_own(int id, bool takesItsPlace, bool isClean)
     {
-        var successor = new TopicId(43);
+        var successor = new TopicId((UInt128)id);
         var directory = Open();
         WriteAndClose(directory, Orders);
         directory.Delete(Orders, Id);
-        directory.OpenLog(Orders, successor, LogConfig.Default, TestBatch.Time).AppendMany(5);
-        directory.Close(clean: true);
+        var log = directory.OpenLog(Orders, successor, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(5);
+        log.Flush();
+        directory.WriteCheckpoints();
+        directory.Close(isClean);
         _files.DeleteDirectory("/data/orders-0");
         if (takesItsPlace) _files.RenameDirectory("/data/" + PartitionFolderName.OfDeleted(Orders, Id.ToString()), "/data/orders-0");
 
