@@ -1,5 +1,4 @@
 using ActorBroker.Journal.Files;
-using ActorBroker.Journal.Segments;
 
 namespace ActorBroker.Journal.Directories;
 
@@ -10,17 +9,10 @@ internal sealed class DeletedFolders(ILogFileSystem files, string directory, Sup
     /// <exception cref="LogStorageException">A folder remains. That does not stop the work on the others.</exception>
     public void Remove()
     {
-        // A folder shows the next start that the superblock's entry is outdated, so it goes only after the entry. Its segments go first,
-        // because a full disk may have no room for the superblock until then. The manifest stays, and shows that it belongs to a log.
         string[] folders = [];
         StorageErrors.Wrap("Listing", directory, () => folders = List());
-        var failure = ForEach(folders, folder =>
-        {
-            var ofLog = files.List(folder).Where(DirectoryOwnership.IsOfLog).OrderBy(file => SegmentName.TryParse(file.Name, out _, out _));
-            foreach (var file in ofLog.Skip(1)) files.DeleteFile(Path.Combine(folder, file.Name));
-        });
-        superblock.SaveRemoval();
-        failure = ForEach(folders, files.DeleteDirectory) ?? failure;
+        var failure = RemoveAll(folders);
+        superblock.SaveRemoval(); // This comes last, because a full disk may have had no room for it.
         if (failure is not null) throw failure;
     }
 
@@ -32,14 +24,14 @@ internal sealed class DeletedFolders(ILogFileSystem files, string directory, Sup
     ];
 
     /// <returns>The last failure.</returns>
-    private LogStorageException? ForEach(string[] folders, Action<string> remove)
+    private LogStorageException? RemoveAll(string[] folders)
     {
         LogStorageException? failure = null;
         foreach (var folder in folders)
         {
             try
             {
-                work.TryRun("Removing deleted partitions from", () => remove(folder));
+                work.TryRun("Removing deleted partitions from", () => files.DeleteDirectory(folder));
             }
             catch (LogStorageException e)
             {

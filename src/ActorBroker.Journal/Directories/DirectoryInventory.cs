@@ -7,21 +7,17 @@ namespace ActorBroker.Journal.Directories;
 /// <summary>Finds the partitions of a data directory that is being opened, by comparing its folders with its superblock.</summary>
 internal static class DirectoryInventory
 {
-    /// <summary>Also tells <paramref name="folders"/> the names that are taken, and removes the entries of deleted partitions.</summary>
-    /// <param name="wasClosed">True if the last process saved the superblock as it stopped, so that no entry is outdated.</param>
-    public static List<FoundPartition> Take(
-        ILogFileSystem files, string directory, PartitionFolders folders, SuperblockStore superblock, bool wasClosed)
+    /// <summary>Also tells <paramref name="folders"/> the names that are taken.</summary>
+    /// <remarks>An entry without a folder stays, even if the last process may have deleted its partition. Only the cluster's metadata can
+    /// tell: a <c>-delete</c> folder may be that of an earlier replica of the same topic.</remarks>
+    public static List<FoundPartition> Take(ILogFileSystem files, string directory, PartitionFolders folders, SuperblockStore superblock)
     {
         var names = files.List(directory).Where(entry => entry.IsDirectory).Select(entry => entry.Name).ToHashSet(StringComparer.Ordinal);
         var entries = superblock.Current.Partitions;
         Dictionary<TopicPartition, FoundPartition> found = [];
-        HashSet<TopicPartition> removed = [];
         foreach (var name in names)
         {
-            if (PartitionFolderName.TryParseRemoved(name, out var partition) && entries.GetValueOrDefault(partition) is { } owner
-                && (owner.TopicId.IsNone || name.Contains(owner.TopicId.ToString(), StringComparison.Ordinal)))
-                removed.Add(partition);
-            if (!PartitionFolderName.TryParse(name, out partition)) continue;
+            if (!PartitionFolderName.TryParse(name, out var partition)) continue;
             folders.Add(partition, name);
             var folder = Path.Combine(directory, name);
             if (TopicOf(files, folder, partition) is not { } topic) continue;
@@ -34,10 +30,8 @@ internal static class DirectoryInventory
                 if (names.Contains(copy)) continue;
                 superblock.Edit(state => state.With(partition, entry with { CopyFolder = null })); // The copy was renamed.
             }
-            if (found.ContainsKey(partition)) continue;
-            // The last process may have stopped between renaming the folder and saving the superblock.
-            if (!wasClosed && removed.Contains(partition) && entry.CopyFolder is null) superblock.Remove(partition);
-            else if (!entry.WasWritten) found[partition] = new(partition, entry.TopicId, folders.PathOf(partition)) { HasFolder = false };
+            if (!found.ContainsKey(partition) && !entry.WasWritten)
+                found[partition] = new(partition, entry.TopicId, folders.PathOf(partition)) { HasFolder = false };
         }
         return [.. found.Values.OrderBy(each => each.Partition.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition.Partition)];
     }

@@ -58,7 +58,7 @@ internal sealed class LogDirectory : IDisposable
         _fileWork = new(path);
         _deleted = new(files, path, Superblock, _folderWork);
         Incoming = new(files, path, _folders, Superblock, _deferred, _folderWork);
-        Found = DirectoryInventory.Take(files, path, _folders, Superblock, wasClosed: closedInEpoch is not null);
+        Found = DirectoryInventory.Take(files, path, _folders, Superblock);
         foreach (var found in Found) _unopened[found.Partition] = found;
         var entries = Superblock.Current.Partitions;
         _vanished = [.. entries.Where(entry => entry.Value.CopyFolder is null && !Has(entry.Key)).Select(entry => entry.Key)];

@@ -95,8 +95,7 @@ internal sealed class DirectoryDowngrade : IDisposable
         _marks.Begin();
         MetaProperties.Write(_files, Directory, superblock.Identity);
         var store = new SuperblockStore(_files, Directory, superblock, _logger);
-        var found = DirectoryInventory.Take(_files, Directory, new(_files, Directory), store, store.Current.ClosedInEpoch is not null)
-            .FindAll(each => each.HasFolder);
+        var found = DirectoryInventory.Take(_files, Directory, new(_files, Directory), store).FindAll(each => each.HasFolder);
         var entries = store.Current.Partitions;
         var logs = found.ConvertAll(each => new LogPlace(_files, each.Directory, each.Partition, each.TopicId));
         foreach (var (partition, entry) in entries)

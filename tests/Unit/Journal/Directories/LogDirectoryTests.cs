@@ -280,10 +280,10 @@ public sealed class LogDirectoryTests
         _files.Fault = path => path.Contains(Superblock.FileName, StringComparison.Ordinal) ? new IOException("No space", 28) : null;
         directory.Delete(Orders, Id);
         Assert.Throws<LogStorageException>(directory.RemoveDeleted); // The superblock still names the partition.
-        Assert.DoesNotContain(_files.List($"/data/orders-0.{Id}-delete"), file => file.Name.EndsWith(".log", StringComparison.Ordinal));
+        Assert.False(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
         _files.Fault = null;
         directory.RemoveDeleted();
-        Assert.False(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
+        Assert.Empty(Saved().Partitions);
     }
 
     [Fact]
@@ -306,6 +306,7 @@ public sealed class LogDirectoryTests
     [InlineData(43, false, false)]
     [InlineData(43, true, true)]
     [InlineData(42, false, true)] // The replica was moved away and back.
+    [InlineData(42, false, false)]
     public void The_folder_of_an_earlier_log_does_not_hide_that_its_successor_has_lost_its_own(int id, bool takesItsPlace, bool isClean)
     {
         var successor = new TopicId((UInt128)id);
@@ -399,6 +400,8 @@ public sealed class LogDirectoryTests
             {
                 directory.Dispose();
                 directory = Open();
+                // With the same topic ID, only the cluster's metadata tells a deletion from a loss.
+                if (id == 42 && directory.Vanished.Contains(Orders)) directory.Forget(Orders);
             }
             var log = directory.OpenLog(Orders, new TopicId((UInt128)id), LogConfig.Default, TestBatch.Time);
             Assert.Equal((0, 0, records), (log.LogStartOffset.Value, log.HighWatermark.Value, log.LogEndOffset.Value));
