@@ -1,4 +1,5 @@
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
@@ -48,6 +49,7 @@ internal static class LogAppending
         public bool TryStageFromLeader(ReadOnlyMemory<byte> batches, long nowMs)
         {
             var next = log.NextOffset;
+            batches = EmptyBatches.StartingAt(next, batches);
             var epoch = log.Epochs.Latest;
             var bytes = 0;
             foreach (var batch in new RecordBatches(batches.Span))

@@ -17,6 +17,18 @@ internal static class EmptyBatches
         LocalRepair.Run(log, needed => Of(needed, log.Epochs), nowMs);
     }
 
+    /// <summary>Shortens the first of these batches if it is an empty one that begins before an offset. A follower's log may end within the
+    /// offsets that its leader has given up.</summary>
+    public static ReadOnlyMemory<byte> StartingAt(Offset start, ReadOnlyMemory<byte> batches)
+    {
+        if (!RecordBatchHeader.TryRead(batches.Span, out var first) || first.BaseOffset >= start || first.NextOffset <= start)
+            return batches;
+        if (!batches.Span.StartsWith(From(first.BaseOffset))) return batches;
+        return (byte[])[.. From(start), .. batches.Span[RecordBatchHeader.SizeBytes..]];
+
+        byte[] From(Offset offset) => RecordBatchHeader.EmptyBatch(offset, first.NextOffset, first.LeaderEpoch);
+    }
+
     /// <summary>Returns one batch for each leader epoch within the range.</summary>
     public static byte[] Of(OffsetRange range, LeaderEpochs epochs)
     {

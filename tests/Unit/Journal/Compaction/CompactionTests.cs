@@ -341,6 +341,22 @@ public sealed class CompactionTests
     }
 
     [Fact]
+    public void A_follower_whose_log_ends_within_an_accepted_loss_stores_the_rest_of_it()
+    {
+        using var log = _disk.Open();
+        log.AppendMany(5);
+        var next = Batch(new RecordBatchOptions { BaseOffset = new(9), LeaderEpoch = Epoch.Zero }, ("a", "1"));
+        var overlapping = Batch(new RecordBatchOptions { BaseOffset = new(4), LeaderEpoch = Epoch.Zero }, ("a", "1"), ("b", "2"));
+        Assert.False(log.TryStageFromLeader(overlapping, TestBatch.Time));
+        Assert.False(log.TryStageFromLeader(RecordBatchHeader.EmptyBatch(new(3), new(5), Epoch.Zero), TestBatch.Time));
+
+        Assert.True(log.TryStageFromLeader((byte[])[.. RecordBatchHeader.EmptyBatch(new(3), new(9), Epoch.Zero), .. next], TestBatch.Time));
+        log.WriteStaged(TestBatch.Time);
+
+        Assert.Equal([RecordBatchHeader.EmptyBatch(new(5), new(9), Epoch.Zero), next], log.ReadAll()[5..]);
+    }
+
+    [Fact]
     public void A_search_by_time_finds_a_record_whose_segment_is_replaced_meanwhile()
     {
         var config = Small with { SegmentBytes = 1000 };
