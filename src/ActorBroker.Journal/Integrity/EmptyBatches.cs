@@ -14,7 +14,35 @@ internal static class EmptyBatches
     public static void ReplaceDamage(PartitionLog log, long nowMs)
     {
         log.AcknowledgeLostTail();
-        LocalRepair.Run(log, needed => Of(needed, log.Epochs), nowMs);
+        LocalRepair.Run(log, needed => For(log, needed), nowMs);
+    }
+
+    /// <summary>Returns the batches that replace lost offsets: new markers for the <see cref="LostCommits"/>, and empty batches.</summary>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public static byte[] For(PartitionLog log, OffsetRange lost)
+    {
+        List<byte> bytes = [];
+        var aborts = log.Segments.All.Where(segment => lost.Overlaps(new(segment.BaseOffset, segment.EndOffset)))
+            .SelectMany(segment => segment.Aborts?.Intact() ?? []).Select(abort => abort.Marker).ToHashSet();
+        foreach (var producer in LostCommits.In(log, lost))
+        {
+            var at = lost.From;
+            while (aborts.Contains(at)) at += 1;
+            if (at >= lost.To) break;
+            if (at > lost.From) bytes.AddRange(Of(lost with { To = at }, log.Epochs));
+            bytes.AddRange(Marker(ControlRecordType.Commit, producer.ProducerId, producer.ProducerEpoch, at, log.Epochs));
+            lost = lost with { From = at + 1 };
+        }
+        if (!lost.IsEmpty) bytes.AddRange(Of(lost, log.Epochs));
+        return [.. bytes];
+    }
+
+    /// <summary>Returns a marker that replaces a lost one.</summary>
+    public static byte[] Marker(ControlRecordType type, long producerId, short producerEpoch, Offset offset, LeaderEpochs epochs)
+    {
+        var marker = new ControlRecord(type, CoordinatorEpoch: -1).ToBatch(timestampMs: -1, producerId, producerEpoch);
+        RecordBatchPatch.AssignOffset(marker, offset, epochs.At(offset));
+        return marker;
     }
 
     /// <summary>Shortens the first of these batches if it is an empty one that begins before an offset. A follower's log may end within the

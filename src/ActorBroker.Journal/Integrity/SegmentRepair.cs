@@ -225,10 +225,8 @@ internal sealed class SegmentRepair : IDisposable
         foreach (var abort in AbortsIn(range))
         {
             AddOnlyEmpty(range with { To = abort.Marker });
-            var marker = new ControlRecord(ControlRecordType.Abort, CoordinatorEpoch: -1)
-                .ToBatch(timestampMs: -1, abort.Transaction.ProducerId, abort.ProducerEpoch);
-            RecordBatchPatch.AssignOffset(marker, abort.Marker, _log.Epochs.At(abort.Marker));
-            Add(marker);
+            var producerId = abort.Transaction.ProducerId;
+            Add(EmptyBatches.Marker(ControlRecordType.Abort, producerId, abort.ProducerEpoch, abort.Marker, _log.Epochs));
             range = range with { From = abort.Marker + 1 };
         }
         AddOnlyEmpty(range);

@@ -121,7 +121,8 @@ internal sealed class LogRepairer : ReceiveActor, IWithTimers
     {
         var image = environment.Metadata.Current;
         if (!await RepairAsync(environment, request, [.. SourcesOf(environment, request, image)]).ConfigureAwait(false)) return false;
-        var accepted = new AcceptedLossSource(request.Log, request.Partition, environment.Broker);
+        var disk = environment.Disks.Of(environment.Directories.DirectoryOf(request.Log.Partition));
+        var accepted = new AcceptedLossSource(request.Log, request.Partition, environment.Broker, disk);
         if (accepted.IsEmpty) return true;
 
         // The published image lags. While the broker starts, it has no brokers at all.

@@ -73,7 +73,8 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     /// <summary>Returns the written batch of which these bytes are a copy, or null.</summary>
     public WrittenBatch? Find(RawBatch stored) =>
         At(stored.Header.BaseOffset).OrderBy(batch => batch.State != BatchState.Committed)
-            .FirstOrDefault(batch => batch.IsStoredAs(stored));
+            .FirstOrDefault(batch => batch.IsStoredAs(stored))
+        ?? LostCommitFor(stored);
 
     public IEnumerable<WrittenBatch> At(Offset baseOffset) => _byOffset.GetValueOrDefault(baseOffset) ?? [];
 
@@ -168,7 +169,7 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         var start = deletedBefore();
         var records = batch.Records.Where(record => record.Offset >= start);
         if (Cleanup == Cleanup.Nothing) return records;
-        if (batch.Header.Attributes.IsControl || (IsInTransaction(batch) && !StaysCommitted(batch))) return [];
+        if (batch.Header.Attributes.IsControl || (IsInTransaction(batch) && batch.Marker?.Decides != ControlRecordType.Commit)) return [];
         return records.Where(record => record.Value is not null && !_superseded.Contains(record));
     }
 
@@ -188,11 +189,18 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
 
     private static bool IsInTransaction(WrittenBatch batch) => batch.Header.Attributes is { IsTransactional: true, IsControl: false };
 
-    /// <summary>If a commit marker has been given up, the producer's next marker decides the transaction.</summary>
-    private bool StaysCommitted(WrittenBatch batch) => batch.Marker is { Decides: ControlRecordType.Commit } marker
-        && (!marker.IsGivenUp || _committed.Find(next => next is { Decides: not null, IsGivenUp: false }
-            && next.Header.ProducerId == batch.Header.ProducerId && next.Header.BaseOffset > marker.Header.BaseOffset)
-            ?.Decides != ControlRecordType.Abort);
+    /// <summary>A replica writes a lost commit marker again. It does not know the offset, so it takes one of those that were given
+    /// up.</summary>
+    private WrittenBatch? LostCommitFor(RawBatch stored)
+    {
+        var header = stored.Header;
+        if (!HasLostMarker || !header.Attributes.IsControl
+            || ControlRecord.Of(stored.Bytes) is not { Type: ControlRecordType.Commit, CoordinatorEpoch: -1 })
+            return null;
+        var rest = _committed.SkipWhile(batch => batch.Header.NextOffset <= header.BaseOffset).TakeWhile(batch => batch.IsGivenUp);
+        var marker = rest.FirstOrDefault(batch => batch.Decides is not null && batch.Header.ProducerId == header.ProducerId);
+        return marker?.Decides == ControlRecordType.Commit ? marker : null;
+    }
 
     private void CountAsLost(WrittenBatch batch)
     {

@@ -440,6 +440,90 @@ public sealed class CorruptTransactionTests
         Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
     }
 
+    /// <summary>The follower stands for any reader that has only the batches.</summary>
+    [Theory]
+    [InlineData(ControlRecordType.Abort, new long[] { 0, 4 })]
+    [InlineData(ControlRecordType.Commit, new long[] { 0 })]
+    [InlineData(null, new long[] { 0 })]
+    internal void A_transaction_stays_committed_when_its_marker_is_given_up(ControlRecordType? next, long[] abortedFrom)
+    {
+        using var log = Filled(_disk, later: 0);
+        var end = log.SizeBytes;
+        if (next is { } outcome)
+        {
+            log.Append(Record(2));
+            log.Append(new ControlRecord(outcome, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        }
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (end - 1));
+        log.Scrub();
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        using var follower = CopyOf(log);
+        Assert.Equal(abortedFrom, AbortedFrom(follower));
+        Assert.True(follower.FirstOpenTransaction.IsNone);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_transaction_that_has_only_lost_a_record_is_not_committed(bool isAborted)
+    {
+        using var log = Filled(_disk, later: 0);
+        log.Append(Record(2));
+        log.Append(Record(3));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
+        if (isAborted) log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        log.Scrub();
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        using var follower = CopyOf(log);
+        Assert.Equal(isAborted ? [0, 4] : [0], AbortedFrom(follower));
+        Assert.Equal(isAborted ? Offset.None : new(4), follower.FirstOpenTransaction);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_earlier_loss_does_not_make_a_later_one_commit_the_next_transaction(bool isAborted)
+    {
+        using var log = Filled(_disk, later: 0);
+        var commitEnd = log.SizeBytes;
+        log.Append(Record(2));
+        log.Append(Record(3));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (commitEnd - 1));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
+        if (isAborted) log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        log.Scrub();
+
+        Assert.Empty(LostCommits.In(log, new(new(5), new(6))));
+        Assert.Single(LostCommits.In(log, new(new(3), new(4))));
+    }
+
+    [Fact]
+    public void A_transaction_whose_abort_is_lost_without_a_trace_is_not_committed()
+    {
+        using var log = WithoutIndex(Config);
+        _disk.Files.FlipBit(_disk.PathOf(0), BitOfAbortMarker);
+        log.Scrub();
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        Assert.Equal(0, TestBatch.Header(log.ReadAll()[1]).RecordCount);
+    }
+
+    private static PartitionLog CopyOf(PartitionLog log)
+    {
+        var follower = new TestDisk().Open(Config);
+        foreach (var batch in log.ReadAll()) Assert.True(follower.TryStageFromLeader(batch, TestBatch.Time));
+        follower.WriteStaged(TestBatch.Time);
+        return follower;
+    }
+
+    private static IEnumerable<long> AbortedFrom(PartitionLog log) =>
+        log.AbortedBetween(log.Segments, Offset.Zero, log.LogEndOffset).Select(transaction => transaction.FirstOffset.Value);
+
     /// <returns>The producers whose records a read_committed consumer skips, or null if it gets no records.</returns>
     private static long[]? AbortedAtStart(PartitionLog log)
     {

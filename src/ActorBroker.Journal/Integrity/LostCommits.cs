@@ -1,0 +1,77 @@
+using ActorBroker.Journal.Frames;
+using ActorBroker.Journal.Producers;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Journal.Integrity;
+
+/// <summary>Finds the transactions whose commit markers were among lost offsets. Without a new marker, they would stay open on a replica
+/// that copies the log, or share the outcome of the producer's next transaction.</summary>
+internal static class LostCommits
+{
+    /// <summary>Returns the transactions that were open before these offsets, have ended since, were not aborted, and have no later marker
+    /// that commits them. Any thread may call it.</summary>
+    /// <returns>Each transaction's producer. There are none unless the log knows how all earlier transactions ended.</returns>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public static List<ProducerSnapshotEntry> In(PartitionLog log, OffsetRange lost)
+    {
+        // This is checked first, so that a transaction that is aborted meanwhile has its entry below.
+        if (log.FirstOpenTransaction is { IsNone: false } firstOpen && firstOpen < lost.From) return [];
+        var ended = OpenAt(log, lost.From);
+        if (ended.Count == 0 || AbortsFrom(log, lost) is not { } aborts) return [];
+        ended.RemoveAll(producer => aborts.Exists(abort => abort.ProducerId == producer.ProducerId && abort.FirstOffset < lost.From));
+        var undecided = ended.Select(producer => producer.ProducerId).ToHashSet();
+        foreach (var (batch, marker) in Batches(log, new(lost.To, log.LogEndOffset)).TakeWhile(_ => undecided.Count > 0))
+            if (marker is { } next && undecided.Remove(batch.ProducerId) && next.Type == ControlRecordType.Commit)
+                ended.RemoveAll(producer => producer.ProducerId == batch.ProducerId);
+        // A marker must precede those of the producer's later aborts, which keep their offsets.
+        return [.. ended.OrderBy(producer => aborts.Where(abort => abort.ProducerId == producer.ProducerId)
+            .Select(abort => abort.LastOffset.Value).DefaultIfEmpty(long.MaxValue).Min())];
+    }
+
+    private static List<ProducerSnapshotEntry> OpenAt(PartitionLog log, Offset offset)
+    {
+        var (from, snapshot) = log.Segments.All.Reverse().Where(segment => segment.BaseOffset <= offset)
+            .Select(segment => (segment.BaseOffset, Entries: ProducerSnapshot.Read(log.Place, segment.BaseOffset)))
+            .FirstOrDefault(each => each.Entries is not null, (log.FirstSegmentOffset, []));
+        var states = new ProducerStates();
+        states.Load(snapshot ?? []);
+        foreach (var (batch, marker) in Batches(log, new(from, offset))) states.Update(batch, seenMs: 0, marker);
+        return [.. states.ToSnapshot().Where(entry => !entry.OpenTransaction.IsNone).DistinctBy(entry => entry.ProducerId)];
+    }
+
+    /// <returns>Null if an entry is corrupt, or if corrupt bytes may hide a marker that no frame has counted.</returns>
+    private static List<AbortedTransaction>? AbortsFrom(PartitionLog log, OffsetRange lost)
+    {
+        List<AbortedTransaction> found = [];
+        foreach (var segment in log.Segments.All.Where(segment => segment.EndOffset > lost.From))
+        {
+            var intact = segment.Aborts?.Intact() ?? [];
+            if (intact.Count < segment.Frames.View.Last.Aborts) return null;
+            if (log.Damage.IsStale && log.Damage.StaleFrom <= segment.BaseOffset && HasHole(segment)) return null;
+            found.AddRange(intact.Where(abort => abort.Marker >= lost.From).Select(abort => abort.Transaction));
+        }
+        return found;
+    }
+
+    private static bool HasHole(LogSegment segment)
+    {
+        using var frames = new FrameCursor(segment.Frames, FrameKey.Start);
+        while (frames.MoveNext())
+            if (frames.Current.Kind != FrameKind.Batches) return true;
+        return false;
+    }
+
+    private static IEnumerable<(RecordBatchHeader Batch, ControlRecord? Marker)> Batches(PartitionLog log, OffsetRange offsets)
+    {
+        foreach (var segment in log.Segments.All.Where(segment => offsets.Overlaps(new(segment.BaseOffset, segment.EndOffset))))
+        {
+            using var walk = new SegmentWalk(log, segment, FrameKey.Of(offsets.From));
+            walk.Batches.SkipsPayloads = true;
+            while (walk.MoveNext() && walk.Batches.Header is var batch && batch.BaseOffset < offsets.To)
+                if (batch.BaseOffset >= offsets.From)
+                    yield return (batch, batch.Attributes.IsControl ? ControlRecord.Of(walk.Batches.Bytes) : null);
+        }
+    }
+}
