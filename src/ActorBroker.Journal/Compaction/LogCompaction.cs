@@ -139,7 +139,7 @@ internal sealed class LogCompaction : IDisposable
             var next = first + CompactionPolicy.GroupAt(_segments.All, first, count, _config);
             var sources = _segments.All[first..next];
             CheckSpace(sources);
-            using var writer = new SegmentWriter(_log, sources[0].BaseOffset, nowMs);
+            using var writer = new SegmentWriter(_log, sources[0].BaseOffset, _range.Truncations, nowMs);
             var compacted = new CompactedSegment(
                 _log, sources, _range.Truncations, next == count && _range.Finished is null ? _upTo : null, writer.Segment);
             try

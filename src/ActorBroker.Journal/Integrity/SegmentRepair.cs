@@ -82,7 +82,7 @@ internal sealed class SegmentRepair : IDisposable
     /// <summary>The files belong to the log, also if installing them has failed.</summary>
     internal bool IsOfLog { get; set; }
 
-    private SegmentWriter Writer => _writer ??= new(_log, Offsets.From, _nowMs);
+    private SegmentWriter Writer => _writer ??= new(_log, Offsets.From, Truncations, _nowMs);
 
     /// <summary>Begins a repair of the first segment that leaves out the batches before the log start. It follows
     /// <see cref="LogMaintaining.PrepareDroppingPrefix"/>.</summary>

@@ -103,10 +103,11 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
     {
         var listed = manifest.Segments.ToDictionary(segment => segment.Id.BaseOffset);
         var last = manifest.Segments.Count > 0 ? manifest.Segments[^1].Id.BaseOffset : Offset.None;
+        var later = WrittenAfter(manifest, last);
         foreach (var id in _folder.Segments)
         {
             var isNewer = listed.TryGetValue(id.BaseOffset, out var other)
-                ? id.Serial > other.Id.Serial && !_folder.Has(other.Id)
+                ? id.Serial > other.Id.Serial && (!_folder.Has(other.Id) || later.Contains(id))
                 : id.BaseOffset > last && (_folder.Find(id, SegmentName.Log) is not null || _folder.BytesOf(id, SegmentName.Frames) > 0);
             if (isNewer) listed[id.BaseOffset] = new(id, null);
         }
@@ -123,6 +124,22 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             _unsealed.Add(segment);
             if (_folder.BytesOf(id, SegmentName.Frames) is > 0 and var bytes) _mark = segment.Frames.Load(bytes) ?? _mark;
         }
+    }
+
+    /// <summary>Returns the complete, unlisted segments of compactions and repairs, if one of them shows that the manifest is outdated: it
+    /// covers offsets that were still in the active segment.</summary>
+    private List<SegmentId> WrittenAfter(Manifest manifest, Offset activeBase)
+    {
+        if (activeBase.IsNone || _folder.HighestSerial == 0) return [];
+        List<(SegmentId Id, Offset End)> complete = [];
+        foreach (var id in _folder.Segments.Where(id => id.Serial > 0).Except(manifest.Segments.Select(listed => listed.Id)))
+        {
+            if (_folder.Find(id, SegmentName.Log) is null || _folder.Find(id, SegmentName.Frames) is null) continue;
+            using var segment = LogSegment.Empty(place, id, nowMs);
+            if (segment.Frames.Load(fileBytes: 0) is { } mark && mark.Truncations >= manifest.Checkpoint.Truncations)
+                complete.Add((id, mark.End));
+        }
+        return complete.Exists(each => each.End > activeBase) ? complete.ConvertAll(each => each.Id) : [];
     }
 
     /// <summary>Combines the three records of the log's offsets. A record from before the manifest's last truncation is void.</summary>

@@ -8,7 +8,8 @@ namespace ActorBroker.Journal.Segments;
 
 /// <summary>Writes a segment that will replace others, for compaction and repair. One thread at a time.</summary>
 /// <remarks>The files mean nothing until a manifest lists them, so a crash needs no cleanup but their removal.</remarks>
-internal sealed class SegmentWriter(PartitionLog log, Offset baseOffset, long nowMs) : IDisposable
+/// <param name="truncations">The log's count when the work began.</param>
+internal sealed class SegmentWriter(PartitionLog log, Offset baseOffset, int truncations, long nowMs) : IDisposable
 {
     /// <summary>Stands in the place of offsets that stay corrupt, so that they never look like a gap that compaction has left.</summary>
     private static readonly byte[] Unrepaired = [.. Enumerable.Repeat(byte.MaxValue, RecordBatchHeader.SizeBytes)];
@@ -48,7 +49,7 @@ internal sealed class SegmentWriter(PartitionLog log, Offset baseOffset, long no
         _output.Clear();
     }
 
-    /// <summary>Makes the segment durable.</summary>
+    /// <summary>Makes the segment durable. Its mark then shows that it is complete.</summary>
     /// <param name="end">The end of the segments that it replaces.</param>
     public void Finish(Offset end)
     {
@@ -57,7 +58,10 @@ internal sealed class SegmentWriter(PartitionLog log, Offset baseOffset, long no
         Segment.Frames.Publish();
         Segment.WriteOut();
         Segment.Resume();
-        var flush = new PendingFlush(log.Files, log.Directory, end) { FlushesNames = true };
+        var flush = new PendingFlush(log.Files, log.Directory, end)
+        {
+            FlushesNames = true, Marked = Segment.Frames, ClosesSegment = true, Truncations = truncations,
+        };
         Segment.FlushIn(flush, isClosed: true);
         flush.Run();
         Segment.ReleaseFiles(); // If installing the segment fails, nobody would close them.

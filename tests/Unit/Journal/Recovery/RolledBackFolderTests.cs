@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
 
@@ -6,6 +7,8 @@ namespace ActorBroker.Tests.Unit.Journal.Recovery;
 
 public sealed class RolledBackFolderTests
 {
+    private static readonly LogConfig Compacted = new() { SegmentBytes = 1500, CleanupCompact = true, MinCleanableDirtyRatio = 0 };
+
     private readonly TestDisk _disk = new();
 
     [Theory]
@@ -16,8 +19,7 @@ public sealed class RolledBackFolderTests
         var log = _disk.Open();
         log.AppendMany(10);
         log.Flush();
-        var copy = _disk.Names(suffix: "").Select(name => Path.Combine(TestDisk.Folder, name))
-            .ToDictionary(path => path, _disk.Files.ReadAll);
+        var copy = Copy();
         log.TruncateTo(new(5), TestBatch.Time);
         log.AppendMany(7, valueBytes: 20);
         log.Commit();
@@ -29,4 +31,51 @@ public sealed class RolledBackFolderTests
         Assert.Equal(highWatermark, reopened.HighWatermark.Value);
         Assert.Equal(isRolledBack ? 12 : null, reopened.Damage.LostTail?.Committed.Value);
     }
+
+    [Fact]
+    public void An_older_copy_that_is_put_over_a_compacted_log_does_not_replace_its_segments()
+    {
+        var log = _disk.Open(Compacted);
+        AppendKeys(log, 0, 30);
+        var copy = Copy();
+        AppendKeys(log, 30, 30);
+        log.Config = Compacted with { SegmentBytes = 10_000 };
+        Assert.True(log.Compact());
+        var expected = log.Records();
+        log.Close(clean: true);
+        foreach (var (path, bytes) in copy) _disk.Files.WriteAll(path, bytes);
+
+        using var reopened = _disk.Open(Compacted, log.Checkpoint);
+
+        Assert.Empty(reopened.Damage.Ranges);
+        Assert.Equal(expected, reopened.Records());
+    }
+
+    [Fact]
+    public void A_compacted_segment_that_a_truncation_has_overtaken_is_a_leftover()
+    {
+        var log = _disk.Open(Compacted with { SegmentBytes = 500 });
+        AppendKeys(log, 0, 30);
+        log.Config = Compacted;
+        var compaction = new LogCompaction(log, log.FindDirty(TestBatch.Time)!.Value, maxKeyBytes: 1 << 20, TestBatch.Time);
+        while (compaction.Continue()!.Value.Compacted is null)
+        {
+        }
+        log.TruncateTo(new(2), TestBatch.Time);
+        var expected = log.Records();
+        log.Dispose();
+
+        using var reopened = _disk.Open(Compacted);
+
+        Assert.Equal(expected, reopened.Records());
+    }
+
+    private static void AppendKeys(PartitionLog log, int first, int count)
+    {
+        foreach (var i in Enumerable.Range(first, count)) log.Append(CompactionKit.Batch((i % 4 == 0 ? $"{i}" : "hot", "value")));
+        log.Commit();
+    }
+
+    private Dictionary<string, byte[]> Copy() =>
+        _disk.Names(suffix: "").Select(name => Path.Combine(TestDisk.Folder, name)).ToDictionary(path => path, _disk.Files.ReadAll);
 }
