@@ -34,9 +34,10 @@ internal sealed class IncomingLogs(
     }
 
     /// <summary>Closes the log, and completes its copy. The caller must own the log.</summary>
+    /// <param name="moves">See <see cref="PartitionEntry.Moves"/>. It includes this move.</param>
     /// <returns>False if too much is missing. The log is still open then.</returns>
     /// <exception cref="LogStorageException">The copy is not complete. The log may be closed, but it is intact.</exception>
-    public bool Complete(LogCopy copy)
+    public bool Complete(LogCopy copy, int moves = 1)
     {
         var log = copy.Source;
         Run(Copying, () =>
@@ -45,7 +46,7 @@ internal sealed class IncomingLogs(
             log.Close(clean: true);
             copy.Complete();
             files.FlushDirectory(directory);
-            var entry = new PartitionEntry(log.TopicId, log.Checkpoint) { CopyFolder = Path.GetFileName(copy.Folder) };
+            var entry = new PartitionEntry(log.TopicId, log.Checkpoint) { CopyFolder = Path.GetFileName(copy.Folder), Moves = moves };
             superblock.Edit(state => state.With(log.Partition, entry));
             superblock.Save();
         });

@@ -146,7 +146,8 @@ internal sealed class LogDirectory : IDisposable
         var log = PartitionLog.Open(new(_files, _folders.PathOf(partition), partition, topicId), config, checkpoint, nowMs, _logger);
         _logs[partition] = log;
         _unopened.TryRemove(partition, out _);
-        Superblock.Edit(state => state.With(partition, new(topicId, log.Checkpoint) { IsNewerCopy = entry.IsNewerCopy }));
+        var opened = entry with { TopicId = topicId, Checkpoint = log.Checkpoint, CopyFolder = null };
+        Superblock.Edit(state => state.With(partition, opened));
         return log;
     }
 

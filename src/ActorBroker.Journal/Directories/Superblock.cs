@@ -109,6 +109,10 @@ internal sealed record PartitionEntry(TopicId TopicId, LogCheckpoint Checkpoint)
     /// used.</summary>
     public bool IsNewerCopy { get; init; }
 
+    /// <summary>How often the log has moved between directories. If a rollback brings back an earlier folder, that one has a lower
+    /// count.</summary>
+    public int Moves { get; init; }
+
     /// <summary>The name of the <c>-future</c> folder with a complete copy of a log that is moving here, or null.</summary>
     public string? CopyFolder { get; init; }
 
@@ -119,6 +123,7 @@ internal sealed record PartitionEntry(TopicId TopicId, LogCheckpoint Checkpoint)
         new(wire.TopicId(), new(wire.Int32(), wire.Offset(), wire.Offset(), wire.Offset(), wire.Offset()))
         {
             IsNewerCopy = wire.Boolean(),
+            Moves = wire.Int32(),
             CopyFolder = wire.NullableString(flexible: false),
         };
 
@@ -131,6 +136,7 @@ internal sealed record PartitionEntry(TopicId TopicId, LogCheckpoint Checkpoint)
         wire.Offset(Checkpoint.LogStart);
         wire.Offset(Checkpoint.RemovedBelow);
         wire.Boolean(IsNewerCopy);
+        wire.Int32(Moves);
         wire.NullableString(CopyFolder, flexible: false);
     }
 }

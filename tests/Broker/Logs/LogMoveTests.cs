@@ -213,6 +213,68 @@ public sealed class LogMoveTests
     private static void HoldFileIn(WindowsFileSystem files, string directory) =>
         files.Hold(Path.Combine(directory, files.List(directory).Single(entry => entry.IsDirectory).Name, "desktop.ini"));
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_directory_that_is_rolled_back_to_before_a_move_does_not_keep_the_broker_from_starting(int moves)
+    {
+        var directories = Open();
+        var log = directories.Open(Orders, Topic, Config);
+        var (older, files) = ("", new Dictionary<string, byte[]>());
+        for (var i = 0; i < moves; i++)
+        {
+            Append(log, 3, "before");
+            (older, files) = CopyOf(directories, log);
+            Run(Start(directories, log));
+            log = directories.Open(Orders, Topic, Config);
+        }
+        Append(log, 1, "after");
+        var content = ContentOf(log);
+        directories.Close(clean: false, brokerEpoch: 1);
+        Restore(older, files);
+
+        Assert.Equal(content, ContentOf(Open().Open(Orders, Topic, Config)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_metadata_decides_between_the_folders_of_two_topics_with_one_name(bool keepsSuccessor)
+    {
+        var successor = new TopicId(2);
+        var directories = Open();
+        var log = directories.Open(Orders, Topic, Config);
+        Append(log, 3, "deleted");
+        var (older, files) = CopyOf(directories, log);
+        log.Close(clean: false);
+        directories.Delete(Orders, Topic);
+        directories.RequestMove(Orders, older.StartsWith('a') ? "b" : "a");
+        Append(directories.Open(Orders, successor, Config), 1, "new");
+        directories.Close(clean: false, brokerEpoch: 1);
+        Restore(older, files);
+
+        var kept = keepsSuccessor ? successor : Topic;
+        var reopened = Open();
+        reopened.RenameStrays(new Dictionary<TopicPartition, TopicId> { [Orders] = kept });
+
+        Assert.Equal(keepsSuccessor ? 1 : 3, reopened.Open(Orders, kept, Config).LogEndOffset.Value);
+    }
+
+    private (string Folder, Dictionary<string, byte[]> Files) CopyOf(DataDirectories directories, PartitionLog log)
+    {
+        foreach (var directory in directories.All) directories.WriteCheckpoints(directory);
+        string[] folders = [log.Directory, Path.GetDirectoryName(log.Directory)!];
+        var paths = folders.SelectMany(folder => _files.List(folder).Where(file => !file.IsDirectory)
+            .Select(file => Path.Combine(folder, file.Name)));
+        return (log.Directory, paths.ToDictionary(path => path, _files.ReadAll));
+    }
+
+    private void Restore(string folder, Dictionary<string, byte[]> files)
+    {
+        _files.CreateDirectory(folder);
+        foreach (var (path, bytes) in files) _files.WriteAll(path, bytes);
+    }
+
     private static LogMove Start(DataDirectories directories, PartitionLog log)
     {
         Assert.Equal(ErrorCode.None, directories.RequestMove(Orders, log.Directory.StartsWith('a') ? "b" : "a"));

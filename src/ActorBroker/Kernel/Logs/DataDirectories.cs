@@ -202,9 +202,11 @@ internal sealed partial class DataDirectories : IDataDirectories
     /// <summary>Renames the folders of stray partitions, which the metadata does not have: their files are kept, but a new topic
     /// of that name does not use them. If a directory could not be opened, partitions without a folder are expected to be
     /// there.</summary>
-    public void RenameStrays(ReplicaPlan plan)
+    public void RenameStrays(ReplicaPlan plan) => RenameStrays(plan.Replicas.ToDictionary(a => a.Partition, a => a.Topic));
+
+    /// <inheritdoc cref="RenameStrays(ReplicaPlan)"/>
+    public void RenameStrays(Dictionary<TopicPartition, TopicId> known)
     {
-        var known = plan.Replicas.ToDictionary(a => a.Partition, a => a.Topic);
         _losses.KeepOnly(known.Select(replica => (replica.Value, replica.Key.Partition)));
         foreach (var directory in _directories) Guarded(directory, RenameStraysOf);
         lock (_gate)
@@ -232,7 +234,13 @@ internal sealed partial class DataDirectories : IDataDirectories
                     Log.RenameStrayFailed(_logger, e, found.Directory);
                     continue;
                 }
-                lock (_gate) _homes.Remove(found.Partition, out _);
+                // Another directory may have the folder of the current topic with this name.
+                var rival = _directories.FirstOrDefault(other => other != directory && other.Has(found.Partition));
+                lock (_gate)
+                {
+                    _homes.Remove(found.Partition, out _);
+                    if (rival is not null) _homes.Set(found.Partition, rival);
+                }
                 if (found.HasFolder) Log.Stray(_logger, found.Directory, found.Partition);
             }
         }

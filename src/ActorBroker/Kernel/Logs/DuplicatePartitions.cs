@@ -48,11 +48,15 @@ internal static class DuplicatePartitions
     private static Copy Choose(Copy one, Copy other, ILogger log)
     {
         var partition = one.Found.Partition;
-        if (one.IsNewer == other.IsNewer && one.Found.HasFolder && other.Found.HasFolder)
+        var areRivals = one.IsNewer == other.IsNewer && one.Found.HasFolder && other.Found.HasFolder;
+        // The folder of a deleted topic has returned. It is renamed when the metadata shows which one that is.
+        if (areRivals && one.Found.TopicId != other.Found.TopicId && !one.Found.TopicId.IsNone && !other.Found.TopicId.IsNone) return one;
+        var movesAhead = one.Entry?.Moves - other.Entry?.Moves ?? 0;
+        if (areRivals && movesAhead == 0)
             throw new LogStorageException(LogStorageFailure.Directory, other.Found.Directory,
                 $"{partition} exists in two data directories, {one.Directory.Path} and {other.Directory.Path}. Move one of the copies "
                 + "elsewhere.");
-        var keepsOne = one.IsNewer != other.IsNewer ? one.IsNewer : one.Found.HasFolder;
+        var keepsOne = areRivals ? movesAhead > 0 : one.IsNewer != other.IsNewer ? one.IsNewer : one.Found.HasFolder;
         var (newer, old) = keepsOne ? (one, other) : (other, one);
         if (old.Found.HasFolder)
         {
@@ -65,6 +69,8 @@ internal static class DuplicatePartitions
 
     private sealed record Copy(LogDirectory Directory, FoundPartition Found)
     {
-        public bool IsNewer => Directory.Superblock.Current.Partitions.GetValueOrDefault(Found.Partition) is { IsNewerCopy: true };
+        public PartitionEntry? Entry => Directory.Superblock.Current.Partitions.GetValueOrDefault(Found.Partition);
+
+        public bool IsNewer => Entry is { IsNewerCopy: true };
     }
 }

@@ -41,7 +41,8 @@ internal static partial class Log
     public static partial void AllFailed(ILogger log);
 
     [LoggerMessage(6008, LogLevel.Warning,
-        "{Directory} failed earlier and holds an older copy of {Partition} than {Newer}; renaming the older copy with the suffix -stray")]
+        "{Directory} failed or was rolled back, and holds an older copy of {Partition} than {Newer}; renaming the older copy with the "
+        + "suffix -stray")]
     public static partial void OldCopy(ILogger log, string directory, TopicPartition partition, string newer);
 
     [LoggerMessage(6009, LogLevel.Warning,
