@@ -107,5 +107,5 @@ internal sealed class LossJudge(PartitionLedger ledger)
     private bool IsUnclean(WrittenBatch batch) => AllowsUncleanElections && batch.CommittedIn < _image?.UncleanEpoch;
 
     private bool IsReported(WrittenBatch batch) => _reports.Any(report => report.Value > batch.CommittedIn
-        && report.Key.From <= batch.Header.BaseOffset && batch.Header.NextOffset <= EndOf(report.Key.To));
+        && report.Key.From <= ledger.StartOf(batch) && batch.Header.NextOffset <= EndOf(report.Key.To));
 }

@@ -147,6 +147,9 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         }
         _undecided.Clear();
         _undecided.AddRange(_committed.Where(batch => IsInTransaction(batch) && batch.Marker?.State != BatchState.Committed));
+        // Compaction may have removed an aborted transaction, whatever marker it gets now.
+        _superseded.UnionWith(
+            _undecided.Where(batch => batch.Marker?.Decides == ControlRecordType.Abort).SelectMany(batch => batch.Records));
         foreach (var batch in _undecided) batch.Marker = null;
         foreach (var record in revoked.SelectMany(batch => batch.Records)) _latestOfKey.Remove(record.Key ?? "");
         RewoundIn = epoch;
@@ -184,6 +187,9 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         .Where(other => other.Decides is not null && other.Header.ProducerId == batch.Header.ProducerId)
         .Where(marker => marker.Header.BaseOffset > batch.Header.BaseOffset && marker.Header.LeaderEpoch >= batch.Header.LeaderEpoch)
         .MinBy(marker => marker.Header.BaseOffset.Value)?.Decides;
+
+    /// <summary>Returns the first offset of a batch that no client has deleted.</summary>
+    public Offset StartOf(WrittenBatch batch) => Offset.Max(batch.Header.BaseOffset, deletedBefore());
 
     public bool IsDeleted(WrittenBatch batch) => batch.Header.NextOffset <= deletedBefore();
 
