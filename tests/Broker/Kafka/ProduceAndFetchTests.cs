@@ -284,6 +284,21 @@ public sealed class ProduceAndFetchTests : IAsyncLifetime
         Assert.Equal("0:None:6", Show(await waiting));
     }
 
+    /// <summary>A follower takes neither the high watermark nor the log start from a response that makes it truncate.</summary>
+    [Fact]
+    public async Task A_fetch_session_repeats_the_offsets_of_a_partition_after_a_diverging_epoch()
+    {
+        var client = await ConnectAsync();
+        await ProduceAsync(client, Batch("v", records: 5));
+        var ahead = In(new(), 0, (0, 6, 1 << 20));
+        ahead.Topics[0].Partitions[0] = ahead.Topics[0].Partitions[0] with { LastFetchedEpoch = Epoch.Zero };
+        var first = await InSessionAsync(client, ahead);
+        Assert.NotNull(first.Responses[0].Partitions[0].Head.DivergingEpoch);
+
+        Assert.Equal("0:None:5", Show(await InSessionAsync(client, In(first, 1, (0, 5, 1 << 20)))));
+        Assert.Equal("", Show(await InSessionAsync(client, In(first, 2))));
+    }
+
     [Fact]
     public async Task Fetch_sessions_are_closed_limited_and_have_epochs()
     {

@@ -70,9 +70,11 @@ internal sealed class WatchedPartition(FetchKey key, FetchMarks marks)
     {
         var fetch = Fetch!;
         var before = _sent;
-        // After an error, the client needs the next response that has no error.
-        _sent = fetch.Error == ErrorCode.None ? (fetch.HighWatermark, fetch.LogStart, fetch.Compaction) : null;
-        return fetch.Bytes > 0 || fetch.IsFinal || _sent != before;
+        // After an error or a diverging epoch, the client needs the next ordinary response.
+        _sent = fetch is { Error: ErrorCode.None, Diverging: null } ? (fetch.HighWatermark, fetch.LogStart, fetch.Compaction) : null;
+        // A follower may have failed to adopt the log start, and earlier releases report theirs only after another response.
+        var lacksStart = fetch.IsFollower && !fetch.FollowerLogStart.IsNone && fetch.FollowerLogStart < fetch.LogStart;
+        return fetch.Bytes > 0 || fetch.IsFinal || _sent != before || lacksStart;
     }
 
     public void Remove()
