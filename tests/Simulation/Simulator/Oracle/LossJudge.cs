@@ -67,6 +67,9 @@ internal sealed class LossJudge(PartitionLedger ledger)
             : "no fault has hit these offsets";
     }
 
+    /// <summary>Returns whether an allowed unclean election has ended a leader epoch.</summary>
+    public bool HasEndedUncleanly(Epoch epoch) => AllowsUncleanElections && epoch < _image?.UncleanEpoch;
+
     /// <summary>Judges the reports at the end of a run.</summary>
     public string? Unreported() => _owed.Where(batch => batch.State == BatchState.Revoked && !IsReported(batch))
         .Select(batch => $"{ledger.Partition} has lost {batch}, but the controller has reported only [{string.Join(", ", _reports.Keys)}]")
@@ -104,7 +107,7 @@ internal sealed class LossJudge(PartitionLedger ledger)
         && !batch.Copies.Holders.Overlaps(_eligibleBefore.GetValueOrDefault(election, []))
         && (batch.Copies.Holders.Count > 0 || batch.Copies.IsDestroyed);
 
-    private bool IsUnclean(WrittenBatch batch) => AllowsUncleanElections && batch.CommittedIn < _image?.UncleanEpoch;
+    private bool IsUnclean(WrittenBatch batch) => HasEndedUncleanly(batch.CommittedIn);
 
     private bool IsReported(WrittenBatch batch) => _reports.Any(report => report.Value > batch.CommittedIn
         && report.Key.From <= ledger.StartOf(batch) && batch.Header.NextOffset <= EndOf(report.Key.To));

@@ -53,6 +53,9 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     /// <summary>The epoch of the last leader that lacked committed batches, or none. Earlier leaders commit nothing any more.</summary>
     public Epoch RewoundIn { get; private set; } = Epoch.None;
 
+    /// <summary>The highest epoch in which a broker has led the partition.</summary>
+    public Epoch LedIn { get; set; } = Epoch.None;
+
     /// <summary>True once a batch has been revoked or given up. Clients can then see the consequences.</summary>
     public bool HasLost { get; private set; }
 
@@ -153,6 +156,19 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         foreach (var batch in _undecided) batch.Marker = null;
         foreach (var record in revoked.SelectMany(batch => batch.Records)) _latestOfKey.Remove(record.Key ?? "");
         RewoundIn = epoch;
+    }
+
+    /// <summary>Notes the batches that a leader has committed on its own after an unclean election has deposed it. They are lost from the
+    /// start.</summary>
+    public void CommitRevoked(BrokerId leader, Epoch epoch, Offset highWatermark)
+    {
+        foreach (var batch in _others.Where(batch => batch is { State: BatchState.Uncommitted, Writers.Count: 1 }
+            && batch.Writers.ContainsKey(leader) && batch.Header.LeaderEpoch == epoch && batch.Header.NextOffset <= highWatermark))
+        {
+            batch.State = BatchState.Revoked;
+            batch.CommittedIn = epoch;
+            CountAsLost(batch);
+        }
     }
 
     /// <summary>Records that an operator has accepted the loss of unrepairable offsets.</summary>

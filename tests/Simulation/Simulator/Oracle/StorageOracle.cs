@@ -249,6 +249,12 @@ internal sealed class StorageOracle
         if (leadership.Node.IsMute) return false;
         if (leadership.Replica is null && !TryBegin(leadership)) return leadership.Node.State != NodeState.Ended;
         if (leadership is not { Replica: { } replica, Ledger: { } ledger } || replica.Led?.Epoch != leadership.Epoch) return false;
+        // A leader that is cut off serves until its lease ends, and an operator can force an election before then.
+        if (leadership.Epoch < ledger.LedIn && Of(ledger.Partition).Judge.HasEndedUncleanly(leadership.Epoch))
+        {
+            ledger.CommitRevoked(leadership.Broker.Id, leadership.Epoch, replica.HighWatermark);
+            return leadership.Node.State != NodeState.Ended;
+        }
         if (leadership.Epoch < ledger.RewoundIn) return false;
         if (replica.HighWatermark != leadership.HighWatermark)
         {
@@ -268,6 +274,7 @@ internal sealed class StorageOracle
         leadership.Replica = replica;
         leadership.Ledger = ledger;
         leadership.Epoch = led.Epoch;
+        if (led.Epoch > ledger.LedIn) ledger.LedIn = led.Epoch;
         // A broker with old metadata may take a role that it has already lost.
         if (led.Epoch <= ledger.RewoundIn || (ledger.Committed is [.., var last] && led.Epoch <= last.CommittedIn)) return true;
         var end = ledger.AgreedEnd(broker.Id, led.LogEnd, () => CopyCensus.Stored(ledger, broker));
