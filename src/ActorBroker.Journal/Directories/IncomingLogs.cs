@@ -34,10 +34,10 @@ internal sealed class IncomingLogs(
     }
 
     /// <summary>Closes the log, and completes its copy. The caller must own the log.</summary>
-    /// <param name="moves">See <see cref="PartitionEntry.Moves"/>. It includes this move.</param>
+    /// <param name="placement">The copy's <see cref="PartitionEntry.Placement"/>.</param>
     /// <returns>False if too much is missing. The log is still open then.</returns>
     /// <exception cref="LogStorageException">The copy is not complete. The log may be closed, but it is intact.</exception>
-    public bool Complete(LogCopy copy, int moves = 1)
+    public bool Complete(LogCopy copy, long placement = 0)
     {
         var log = copy.Source;
         Run(Copying, () =>
@@ -46,7 +46,10 @@ internal sealed class IncomingLogs(
             log.Close(clean: true);
             copy.Complete();
             files.FlushDirectory(directory);
-            var entry = new PartitionEntry(log.TopicId, log.Checkpoint) { CopyFolder = Path.GetFileName(copy.Folder), Moves = moves };
+            var entry = new PartitionEntry(log.TopicId, log.Checkpoint)
+            {
+                CopyFolder = Path.GetFileName(copy.Folder), Placement = placement,
+            };
             superblock.Edit(state => state.With(log.Partition, entry));
             superblock.Save();
         });

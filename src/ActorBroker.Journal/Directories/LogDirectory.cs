@@ -135,8 +135,9 @@ internal sealed class LogDirectory : IDisposable
     }
 
     /// <summary>Opens and recovers a partition's log. Opening a new partition writes nothing.</summary>
+    /// <param name="placement">The <see cref="PartitionEntry.Placement"/> of a new log, or null for one that the directory has.</param>
     /// <exception cref="LogStorageException">The files can't be read or written, or belong to another topic.</exception>
-    public PartitionLog OpenLog(TopicPartition partition, TopicId topicId, LogConfig config, long nowMs)
+    public PartitionLog OpenLog(TopicPartition partition, TopicId topicId, LogConfig config, long nowMs, long? placement = null)
     {
         StorageErrors.Wrap(Renaming, Path, () => _deferred.Complete(partition));
         if (_logs.TryGetValue(partition, out var previous)) Retire(previous);
@@ -146,7 +147,10 @@ internal sealed class LogDirectory : IDisposable
         var log = PartitionLog.Open(new(_files, _folders.PathOf(partition), partition, topicId), config, checkpoint, nowMs, _logger);
         _logs[partition] = log;
         _unopened.TryRemove(partition, out _);
-        var opened = entry with { TopicId = topicId, Checkpoint = log.Checkpoint, CopyFolder = null };
+        var opened = new PartitionEntry(topicId, log.Checkpoint)
+        {
+            IsNewerCopy = entry.IsNewerCopy, Placement = placement ?? entry.Placement,
+        };
         Superblock.Edit(state => state.With(partition, opened));
         return log;
     }

@@ -24,6 +24,9 @@ internal sealed record Superblock(DirectoryIdentity Identity)
     /// finalized.</summary>
     public short MetadataVersion { get; init; }
 
+    /// <summary>The highest <see cref="PartitionEntry.Placement"/> that the directory has ever had.</summary>
+    public long LastPlacement { get; init; }
+
     public ImmutableDictionary<TopicPartition, PartitionEntry> Partitions { get; init; } = [];
 
     /// <summary>The broker's replicas, in any directory, whose loss the controller has not recorded yet, each with the kind of its
@@ -48,6 +51,7 @@ internal sealed record Superblock(DirectoryIdentity Identity)
         var isClosed = wire.Boolean();
         var closedInEpoch = wire.Int64();
         var metadataVersion = wire.Int16();
+        var lastPlacement = wire.Int64();
         var partitions = ImmutableDictionary.CreateBuilder<TopicPartition, PartitionEntry>();
         for (var count = wire.Int32(); count > 0; count--)
             partitions.Add(new(wire.String(flexible: false), wire.Int32()), PartitionEntry.Read(ref wire));
@@ -59,6 +63,7 @@ internal sealed record Superblock(DirectoryIdentity Identity)
             Generation = generation < 0 ? null : generation,
             ClosedInEpoch = isClosed ? closedInEpoch : null,
             MetadataVersion = metadataVersion,
+            LastPlacement = lastPlacement,
             Partitions = partitions.ToImmutable(),
             Losses = losses.ToImmutable(),
         };
@@ -73,6 +78,7 @@ internal sealed record Superblock(DirectoryIdentity Identity)
         wire.Boolean(ClosedInEpoch is not null);
         wire.Int64(ClosedInEpoch ?? -1);
         wire.Int16(MetadataVersion);
+        wire.Int64(LastPlacement);
         wire.Int32(Partitions.Count);
         foreach (var (partition, entry) in Partitions)
         {
@@ -90,8 +96,9 @@ internal sealed record Superblock(DirectoryIdentity Identity)
     }
 
     /// <summary>Returns the same instance if the entry is unchanged, so that nothing is written.</summary>
-    public Superblock With(TopicPartition partition, PartitionEntry entry) =>
-        Partitions.GetValueOrDefault(partition) == entry ? this : this with { Partitions = Partitions.SetItem(partition, entry) };
+    public Superblock With(TopicPartition partition, PartitionEntry entry) => Partitions.GetValueOrDefault(partition) == entry
+        ? this
+        : this with { Partitions = Partitions.SetItem(partition, entry), LastPlacement = Math.Max(LastPlacement, entry.Placement) };
 
     private static DirectoryIdentity ReadIdentity(ref WireReader wire) =>
         new(DirectoryId: wire.TopicId(), Broker: wire.BrokerId(), ClusterId: wire.String(flexible: false));
@@ -109,9 +116,9 @@ internal sealed record PartitionEntry(TopicId TopicId, LogCheckpoint Checkpoint)
     /// used.</summary>
     public bool IsNewerCopy { get; init; }
 
-    /// <summary>How often the log has moved between directories. If a rollback brings back an earlier folder, that one has a lower
-    /// count.</summary>
-    public int Moves { get; init; }
+    /// <summary>Orders the creations and moves of logs in all of a broker's directories. If a rollback brings back an earlier folder of the
+    /// partition, that one has a lower number. It is 0 if the broker has only found the folder.</summary>
+    public long Placement { get; init; }
 
     /// <summary>The name of the <c>-future</c> folder with a complete copy of a log that is moving here, or null.</summary>
     public string? CopyFolder { get; init; }
@@ -123,7 +130,7 @@ internal sealed record PartitionEntry(TopicId TopicId, LogCheckpoint Checkpoint)
         new(wire.TopicId(), new(wire.Int32(), wire.Offset(), wire.Offset(), wire.Offset(), wire.Offset()))
         {
             IsNewerCopy = wire.Boolean(),
-            Moves = wire.Int32(),
+            Placement = wire.Int64(),
             CopyFolder = wire.NullableString(flexible: false),
         };
 
@@ -136,7 +143,7 @@ internal sealed record PartitionEntry(TopicId TopicId, LogCheckpoint Checkpoint)
         wire.Offset(Checkpoint.LogStart);
         wire.Offset(Checkpoint.RemovedBelow);
         wire.Boolean(IsNewerCopy);
-        wire.Int32(Moves);
+        wire.Int64(Placement);
         wire.NullableString(CopyFolder, flexible: false);
     }
 }

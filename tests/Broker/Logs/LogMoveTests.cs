@@ -237,11 +237,11 @@ public sealed class LogMoveTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void The_metadata_decides_between_the_folders_of_two_topics_with_one_name(bool keepsSuccessor)
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_deleted_log_that_a_rollback_brings_back_does_not_replace_its_successor(int topic)
     {
-        var successor = new TopicId(2);
+        var successor = new TopicId((UInt128)topic);
         var directories = Open();
         var log = directories.Open(Orders, Topic, Config);
         Append(log, 3, "deleted");
@@ -250,14 +250,11 @@ public sealed class LogMoveTests
         directories.Delete(Orders, Topic);
         directories.RequestMove(Orders, older.StartsWith('a') ? "b" : "a");
         Append(directories.Open(Orders, successor, Config), 1, "new");
+        foreach (var directory in directories.All) directories.WriteCheckpoints(directory);
         directories.Close(clean: false, brokerEpoch: 1);
         Restore(older, files);
 
-        var kept = keepsSuccessor ? successor : Topic;
-        var reopened = Open();
-        reopened.RenameStrays(new Dictionary<TopicPartition, TopicId> { [Orders] = kept });
-
-        Assert.Equal(keepsSuccessor ? 1 : 3, reopened.Open(Orders, kept, Config).LogEndOffset.Value);
+        Assert.Equal(1, Open().Open(Orders, successor, Config).LogEndOffset.Value);
     }
 
     private (string Folder, Dictionary<string, byte[]> Files) CopyOf(DataDirectories directories, PartitionLog log)

@@ -104,7 +104,7 @@ internal sealed partial class DataDirectories
     {
         foreach (var (partition, target) in _targets.OrderBy(t => t.Key.Topic, StringComparer.Ordinal).ThenBy(t => t.Key.Partition))
             if (_homes.TryGet(partition, out var home) && home != target && home.LogOf(partition) is { } log)
-                yield return new LogMove(this, log, home, target);
+                yield return new LogMove(this, log, target);
     }
 
     /// <summary>Finishes or undoes the moves that the last process has left. It runs only if all directories are open.</summary>

@@ -66,6 +66,9 @@ internal sealed partial class DataDirectories : IDataDirectories
         }
     }
 
+    /// <inheritdoc cref="PartitionEntry.Placement"/>
+    public long NextPlacement => _directories.Max(directory => directory.Superblock.Current.LastPlacement) + 1;
+
     public bool AllFailed => FailedCount == _paths.Length;
 
     /// <summary>The broker's epoch when it closed all directories cleanly, or -1 if it did not or can't vouch for all of them.</summary>
@@ -202,11 +205,9 @@ internal sealed partial class DataDirectories : IDataDirectories
     /// <summary>Renames the folders of stray partitions, which the metadata does not have: their files are kept, but a new topic
     /// of that name does not use them. If a directory could not be opened, partitions without a folder are expected to be
     /// there.</summary>
-    public void RenameStrays(ReplicaPlan plan) => RenameStrays(plan.Replicas.ToDictionary(a => a.Partition, a => a.Topic));
-
-    /// <inheritdoc cref="RenameStrays(ReplicaPlan)"/>
-    public void RenameStrays(Dictionary<TopicPartition, TopicId> known)
+    public void RenameStrays(ReplicaPlan plan)
     {
+        var known = plan.Replicas.ToDictionary(a => a.Partition, a => a.Topic);
         _losses.KeepOnly(known.Select(replica => (replica.Value, replica.Key.Partition)));
         foreach (var directory in _directories) Guarded(directory, RenameStraysOf);
         lock (_gate)
@@ -234,13 +235,7 @@ internal sealed partial class DataDirectories : IDataDirectories
                     Log.RenameStrayFailed(_logger, e, found.Directory);
                     continue;
                 }
-                // Another directory may have the folder of the current topic with this name.
-                var rival = _directories.FirstOrDefault(other => other != directory && other.Has(found.Partition));
-                lock (_gate)
-                {
-                    _homes.Remove(found.Partition, out _);
-                    if (rival is not null) _homes.Set(found.Partition, rival);
-                }
+                lock (_gate) _homes.Remove(found.Partition, out _);
                 if (found.HasFolder) Log.Stray(_logger, found.Directory, found.Partition);
             }
         }
@@ -249,13 +244,11 @@ internal sealed partial class DataDirectories : IDataDirectories
     public PartitionLog Open(TopicPartition partition, TopicId topic, LogConfig config)
     {
         var home = HomeOf(partition);
-        if (!home.Has(partition))
-        {
-            _losses.SaveBeforeCreating(home, topic, partition.Partition);
-            // An outdated entry would make the partition look empty if this directory fails or is replaced.
-            foreach (var other in Healthy.Where(other => other != home)) Write(other, other => other.Superblock.SaveRemoval(partition));
-        }
-        return home.OpenLog(partition, topic, config, NowMs);
+        if (home.Has(partition)) return home.OpenLog(partition, topic, config, NowMs);
+        _losses.SaveBeforeCreating(home, topic, partition.Partition);
+        // An outdated entry would make the partition look empty if this directory fails or is replaced.
+        foreach (var other in Healthy.Where(other => other != home)) Write(other, other => other.Superblock.SaveRemoval(partition));
+        return home.OpenLog(partition, topic, config, NowMs, NextPlacement);
     }
 
     public string DirectoryOf(TopicPartition partition)

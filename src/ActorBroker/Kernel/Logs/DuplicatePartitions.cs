@@ -49,14 +49,12 @@ internal static class DuplicatePartitions
     {
         var partition = one.Found.Partition;
         var areRivals = one.IsNewer == other.IsNewer && one.Found.HasFolder && other.Found.HasFolder;
-        // The folder of a deleted topic has returned. It is renamed when the metadata shows which one that is.
-        if (areRivals && one.Found.TopicId != other.Found.TopicId && !one.Found.TopicId.IsNone && !other.Found.TopicId.IsNone) return one;
-        var movesAhead = one.Entry?.Moves - other.Entry?.Moves ?? 0;
-        if (areRivals && movesAhead == 0)
+        var lead = one.Entry?.Placement - other.Entry?.Placement ?? 0;
+        if (areRivals && lead == 0)
             throw new LogStorageException(LogStorageFailure.Directory, other.Found.Directory,
                 $"{partition} exists in two data directories, {one.Directory.Path} and {other.Directory.Path}. Move one of the copies "
                 + "elsewhere.");
-        var keepsOne = areRivals ? movesAhead > 0 : one.IsNewer != other.IsNewer ? one.IsNewer : one.Found.HasFolder;
+        var keepsOne = areRivals ? lead > 0 : one.IsNewer != other.IsNewer ? one.IsNewer : one.Found.HasFolder;
         var (newer, old) = keepsOne ? (one, other) : (other, one);
         if (old.Found.HasFolder)
         {

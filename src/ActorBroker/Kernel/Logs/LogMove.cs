@@ -7,7 +7,7 @@ namespace ActorBroker.Logs;
 
 /// <summary>The move of one log to another data directory. <see cref="LogMover"/> copies the log, and then its replica switches to the
 /// copy. All calls may block. They exclude each other, so a move that is given up never switches.</summary>
-internal sealed class LogMove(DataDirectories directories, PartitionLog log, LogDirectory source, LogDirectory target) : ILogMove
+internal sealed class LogMove(DataDirectories directories, PartitionLog log, LogDirectory target) : ILogMove
 {
     private readonly Lock _gate = new();
     private volatile LogCopy? _copy;
@@ -34,8 +34,7 @@ internal sealed class LogMove(DataDirectories directories, PartitionLog log, Log
     {
         lock (_gate)
         {
-            var moves = (source.Superblock.Current.Partitions.GetValueOrDefault(log.Partition)?.Moves ?? 0) + 1;
-            if (_hasEnded || !target.Incoming.Complete(_copy!, moves)) return false;
+            if (_hasEnded || !target.Incoming.Complete(_copy!, directories.NextPlacement)) return false;
             _hasEnded = true; // From now on the copy may be the only folder of the partition.
             directories.Rehome(_copy!, target);
             return true;
