@@ -96,9 +96,11 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
            select Entry.Of(batch),
     ];
 
-    private readonly record struct Entry(Offset Offset, Epoch Epoch)
+    /// <param name="Content">Voters that were all rolled back reuse their epochs, so only this tells a new entry from a lost one.</param>
+    private readonly record struct Entry(Offset Offset, Epoch Epoch, string Content)
     {
-        public static Entry Of(RawBatch batch) => new(batch.Header.BaseOffset, batch.Header.LeaderEpoch);
+        public static Entry Of(RawBatch batch) => new(
+            batch.Header.BaseOffset, batch.Header.LeaderEpoch, string.Concat(WrittenBatch.RecordsOf(batch).Select(record => record.Value)));
     }
 
     /// <summary>The damage to one voter's journal since it was last intact.</summary>
