@@ -31,7 +31,7 @@ internal sealed record QuarantineDump(ILogFileSystem Files, TopicPartition Parti
             if (!SegmentName.TryParse(segment.Name, out var baseOffset, out _)) continue;
             var path = Path.Combine(Folder, segment.Name);
             using var file = Files.Open(path, LogFileMode.ReadExisting);
-            using var walk = BatchWalk.Unframed(file, Frame.Empty(baseOffset, 0), end: null, LeaderEpochs.Empty, Offset.None);
+            using var walk = BatchWalk.Unframed(file, Frame.Empty(baseOffset, 0), end: null, LeaderEpochs.Empty, knownEnds: []);
             while (true)
             {
                 var isFound = walk.MoveNext();

@@ -48,8 +48,8 @@ internal sealed class BatchWalk : IDisposable
 
     public bool IsFileMissing { get; init; }
 
-    /// <summary>An offset at which a batch is known to end, for bytes without frames.</summary>
-    public Offset KnownEnd { get; init; } = Offset.None;
+    /// <summary>Offsets at which batches are known to end, for bytes without frames.</summary>
+    public IReadOnlyList<Offset> KnownEnds { get; init; } = [];
 
     /// <summary>Epochs from a file without a checksum, which can confirm a batch's new epoch. If there are none, nothing contradicts
     /// that epoch. Null if the log's own epochs should be complete.</summary>
@@ -84,15 +84,15 @@ internal sealed class BatchWalk : IDisposable
 
     /// <summary>Walks over the bytes of a file that follow its last frame.</summary>
     /// <param name="end">The offset at which the segment must end, or null if that is unknown.</param>
-    /// <inheritdoc cref="KnownEnd"/>
+    /// <inheritdoc cref="KnownEnds"/>
     public static BatchWalk Unframed(
-        ILogFile file, in Frame last, Offset? end, LeaderEpochs epochs, Offset knownEnd, LeaderEpochs? unverifiedEpochs = null)
+        ILogFile file, in Frame last, Offset? end, LeaderEpochs epochs, Offset[] knownEnds, LeaderEpochs? unverifiedEpochs = null)
     {
         var rest = last.Next() with
         {
             Kind = FrameKind.Unknown, End = Math.Max(file.LengthBytes, last.End), To = end ?? new(long.MaxValue),
         };
-        return new(file, new(rest), epochs) { KnownEnd = knownEnd, UnverifiedEpochs = unverifiedEpochs };
+        return new(file, new(rest), epochs) { KnownEnds = knownEnds, UnverifiedEpochs = unverifiedEpochs };
     }
 
     /// <returns>False after the last intact batch. <see cref="Gap"/> and <see cref="SkippedBytes"/> then describe the rest of the
@@ -143,7 +143,7 @@ internal sealed class BatchWalk : IDisposable
         IsPayloadChecked = !SkipsPayloads || header.TotalBytes <= SmallBytes || _untagged is not null;
         if (IsPayloadChecked && _chunk.CrcOf(position, header) != header.Crc) return false;
         _tag = tag + 1;
-        return _untagged?.Confirms(position, header, continues: position == EndPosition && header.BaseOffset == NextOffset) ?? true;
+        return _untagged?.Confirms(position, header, last: (EndPosition, NextOffset)) ?? true;
     }
 
     /// <param name="isFirst">True if no corrupt bytes precede the frame, so the walk may have stepped over earlier frames.</param>
@@ -159,7 +159,7 @@ internal sealed class BatchWalk : IDisposable
         _next = Frame.Start;
         _tag = 0;
         _untagged = Frame.Kind is FrameKind.Summary or FrameKind.Unknown
-            ? new(_chunk, Frame, _epochs, KnownEnd) { UnverifiedEpochs = UnverifiedEpochs }
+            ? new(_chunk, Frame, _epochs, KnownEnds) { UnverifiedEpochs = UnverifiedEpochs }
             : null;
         return true;
     }

@@ -14,7 +14,7 @@ internal sealed class UntaggedBatches
     private readonly ChunkReader _chunk;
     private readonly Frame _frame;
     private readonly LeaderEpochs _epochs;
-    private readonly Offset _knownEnd;
+    private readonly IReadOnlyList<Offset> _knownEnds;
     private readonly bool _matchesDigest;
 
     /// <summary>True if the digest shows that a batch is wrong, and nothing shows which.</summary>
@@ -30,12 +30,15 @@ internal sealed class UntaggedBatches
     /// records.</summary>
     private Offset? _afterIncomplete;
 
-    public UntaggedBatches(ChunkReader chunk, in Frame frame, LeaderEpochs epochs, Offset knownEnd)
+    /// <summary>The places where the offsets go back, or null until a batch has followed a gap. There usually are none.</summary>
+    private List<(long Position, Offset Offset)>? _setbacks;
+
+    public UntaggedBatches(ChunkReader chunk, in Frame frame, LeaderEpochs epochs, IReadOnlyList<Offset> knownEnds)
     {
         _chunk = chunk;
         _frame = frame;
         _epochs = epochs;
-        _knownEnd = knownEnd;
+        _knownEnds = knownEnds;
         _epoch = frame.Kind == FrameKind.Unknown ? frame.Epoch : Epoch.None;
         _matchesDigest = frame.Kind == FrameKind.Summary && MatchesDigest();
         _areAllInDoubt = frame.Kind == FrameKind.Summary && !_matchesDigest && AllLookIntact();
@@ -45,10 +48,12 @@ internal sealed class UntaggedBatches
     public LeaderEpochs? UnverifiedEpochs { get; init; }
 
     /// <param name="header">A batch whose CRC is right.</param>
-    /// <param name="continues">True if it directly follows the last intact batch, in both position and offset.</param>
-    public bool Confirms(long position, in RecordBatchHeader header, bool continues)
+    /// <param name="last">The position and the offset at which the last intact batch ends.</param>
+    public bool Confirms(long position, in RecordBatchHeader header, (long Position, Offset Offset) last)
     {
         if (_matchesDigest || _areAllInDoubt) return _matchesDigest;
+        if (header.BaseOffset > last.Offset && IsFilledLater(new(last.Offset, header.BaseOffset), position)) return false;
+        var continues = last == (position, header.BaseOffset);
         var end = position + header.TotalBytes;
         var successor = HeaderAt(end);
         if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To
@@ -57,7 +62,7 @@ internal sealed class UntaggedBatches
         var following = successor?.BaseOffset ?? (end == _frame.End ? _frame.To : Offset.None);
         // Without any record, a batch between two gaps is what compaction leaves. A digest that does not match may be about this batch.
         var fitsGap = _frame.Kind == FrameKind.Unknown && successor?.BaseOffset > header.NextOffset && position != _overlapping;
-        if (continues || following == header.NextOffset || (successor is null && header.NextOffset == _knownEnd) || fitsGap)
+        if (continues || following == header.NextOffset || (successor is null && _knownEnds.Contains(header.NextOffset)) || fitsGap)
         {
             _epoch = header.LeaderEpoch;
             _afterIncomplete = null;
@@ -80,6 +85,36 @@ internal sealed class UntaggedBatches
             && cut.Fits(int.MaxValue))
             _afterIncomplete = cut.NextOffset;
         return null;
+    }
+
+    /// <summary>Returns whether batches after a position have offsets of a gap before it. The batch there is misdirected then.</summary>
+    private bool IsFilledLater(OffsetRange gap, long position) =>
+        (_setbacks ??= FindSetbacks(position)).Exists(setback => setback.Position > position && gap.Contains(setback.Offset));
+
+    private List<(long Position, Offset Offset)> FindSetbacks(long position)
+    {
+        List<(long, Offset)> found = [];
+        for (var next = _frame.From; position < _frame.End;)
+        {
+            if (HeaderAt(position) is not { } header)
+            {
+                position++;
+                continue;
+            }
+            var end = position + header.TotalBytes;
+            var following = HeaderAt(end)?.BaseOffset;
+            var isSetback = header.BaseOffset < next && following == header.NextOffset;
+            // The bytes may only look like a header, unless another one follows.
+            if ((isSetback || following is null) && _chunk.CrcOf(position, header) != header.Crc)
+            {
+                position++;
+                continue;
+            }
+            if (isSetback) found.Add((position, header.BaseOffset));
+            next = isSetback ? header.NextOffset : Offset.Max(next, header.NextOffset);
+            position = end;
+        }
+        return found;
     }
 
     private bool ConfirmsEpoch(in RecordBatchHeader header, RecordBatchHeader? successor)

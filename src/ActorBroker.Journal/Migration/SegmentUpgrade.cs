@@ -39,7 +39,7 @@ internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, Produc
         var file = segment.Acquire();
         try
         {
-            using var walk = BatchWalk.Unframed(file, segment.Frames.View.Last, nextBase, Epochs, knownEnd, UnverifiedEpochs);
+            using var walk = BatchWalk.Unframed(file, segment.Frames.View.Last, nextBase, Epochs, [knownEnd], UnverifiedEpochs);
             Frame(segment, walk, nextBase, writtenMs);
         }
         finally

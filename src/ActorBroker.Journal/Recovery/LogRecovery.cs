@@ -215,7 +215,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         var file = segment.Acquire();
         try
         {
-            using var walk = BatchWalk.Unframed(file, frames.View.Last, nextBase, _epochs, _known.Flushed);
+            using var walk = BatchWalk.Unframed(file, frames.View.Last, nextBase, _epochs, [_known.Flushed, _known.HighWatermark]);
             while (true)
             {
                 var isFound = walk.MoveNext();

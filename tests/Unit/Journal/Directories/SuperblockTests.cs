@@ -29,12 +29,12 @@ public sealed class SuperblockTests
             ClosedInEpoch = 6,
             MetadataVersion = 10,
             Losses = ImmutableDictionary<LostReplica, short>.Empty.Add(new(new(43), 2), 8),
-        }.With(new("t", 1), new(Id, new(1, new(2), new(3), new(4), new(5))) { IsNewerCopy = true, CopyFolder = "f" });
+        }.With(new("t", 1), new(Id, new(1, new(2), new(3), new(4), new(5))) { IsNewerCopy = true, Placement = 7, CopyFolder = "f" });
         var bytes = WireWriter.ToBytes(superblock.Write);
         string[] fields =
         [
-            $"{77:X32} 00000003 000163 {5:X16} 01 {6:X16} 000A",
-            $"00000001 000174 00000001 {42:X32} 00000001 {2:X16} {3:X16} {4:X16} {5:X16} 01 000166",
+            $"{77:X32} 00000003 000163 {5:X16} 01 {6:X16} 000A {7:X16}",
+            $"00000001 000174 00000001 {42:X32} 00000001 {2:X16} {3:X16} {4:X16} {5:X16} 01 {7:X16} 000166",
             $"00000001 {43:X32} 00000002 0008",
         ];
         Assert.Equal(string.Concat(fields).Replace(" ", "", StringComparison.Ordinal), Convert.ToHexString(bytes));
