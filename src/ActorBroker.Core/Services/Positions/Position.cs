@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Groups;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Positions;
@@ -72,6 +73,11 @@ internal sealed class Position
     /// <summary>Returns the first offset that waits to be dead-lettered, or none.</summary>
     public Offset FirstArchiving() => _ranges.From(Start).Where(static range => range.State is DeliveryState.Archiving)
         .Select(range => Offset.Max(range.First, Start)).FirstOrDefault(Offset.None);
+
+    /// <summary>Returns whether the position points into records that its log has lost.</summary>
+    /// <remarks>The time decides only if the epoch can't, because the position may have been stored by another clock.</remarks>
+    public bool IsLost(LogEndAfterLoss end, long nowMs) =>
+        Start > end.End && Last.LeaderEpoch < end.LeaderEpoch && StoredMs < nowMs - end.AgeMs;
 
     /// <summary>True if the update must be stored as a snapshot. In a snapshot, each range also needs one for the gap before it.</summary>
     public bool IsSnapshotDue(PositionDelta delta) =>

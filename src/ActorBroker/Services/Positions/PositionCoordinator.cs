@@ -182,8 +182,7 @@ internal sealed class PositionCoordinator(Leadership leadership, PositionsEnviro
         var rewinds =
             from each in _table.Positions
             where each.Key.Kind is OwnerKind.ShareGroup && !_busy.Contains(each.Key)
-            from end in lost.Ends[new(each.Key.Topic, each.Key.Partition)]
-                .Where(end => each.Value.Start > end.End && each.Value.StoredMs < NowMs - end.AgeMs).Take(1)
+            from end in lost.Ends[new(each.Key.Topic, each.Key.Partition)].Where(end => each.Value.IsLost(end, NowMs)).Take(1)
             select new ReplaceGroupPositions(each.Key.Owner, [new(each.Key.Topic, each.Key.Partition, end.ResumeAt)]);
         foreach (var rewind in rewinds.ToList()) Handle(rewind, ActorRefs.Nobody);
     }

@@ -30,6 +30,18 @@ public sealed class PositionTableTests
         });
     }
 
+    /// <summary>The position was stored by a clock that is far behind.</summary>
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(5, false)]
+    public void A_position_that_the_leader_after_a_loss_has_stored_does_not_point_into_the_loss(int storedInEpoch, bool isLost)
+    {
+        var stored = new StoredPosition(0, new(5), new(new(400), []));
+        var position = new Position(new PositionRecord.Snapshot(Key, stored, new(Sequence: 1, new(storedInEpoch), "")), storedMs: 0);
+
+        Assert.Equal(isLost, position.IsLost(new(new(Key.Topic, 0), new(5), End: new(300), AgeMs: 1000, ResumeAt: new(300)), 60_000));
+    }
+
     [Theory]
     [InlineData(2, 1, false)]
     [InlineData(2, 2, true)]
