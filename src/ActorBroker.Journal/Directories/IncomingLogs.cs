@@ -48,7 +48,8 @@ internal sealed class IncomingLogs(
             files.FlushDirectory(directory);
             var entry = new PartitionEntry(log.TopicId, log.Checkpoint)
             {
-                CopyFolder = Path.GetFileName(copy.Folder), Placement = placement,
+                CopyFolder = Path.GetFileName(copy.Folder),
+                Placement = placement,
             };
             superblock.Edit(state => state.With(log.Partition, entry));
             superblock.Save();

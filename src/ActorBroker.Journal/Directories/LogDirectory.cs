@@ -149,7 +149,8 @@ internal sealed class LogDirectory : IDisposable
         _unopened.TryRemove(partition, out _);
         var opened = new PartitionEntry(topicId, log.Checkpoint)
         {
-            IsNewerCopy = entry.IsNewerCopy, Placement = placement ?? entry.Placement,
+            IsNewerCopy = entry.IsNewerCopy,
+            Placement = placement ?? entry.Placement,
         };
         Superblock.Edit(state => state.With(partition, opened));
         return log;

@@ -60,7 +60,10 @@ internal sealed class SegmentWriter(PartitionLog log, Offset baseOffset, int tru
         Segment.Resume();
         var flush = new PendingFlush(log.Files, log.Directory, end)
         {
-            FlushesNames = true, Marked = Segment.Frames, ClosesSegment = true, Truncations = truncations,
+            FlushesNames = true,
+            Marked = Segment.Frames,
+            ClosesSegment = true,
+            Truncations = truncations,
         };
         Segment.FlushIn(flush, isClosed: true);
         flush.Run();
