@@ -187,7 +187,7 @@ internal static class LogReading
     private static bool IsHole(PartitionLog log, OffsetRange corrupt)
     {
         using var frames = new FrameCursor(log.Segments.Of(corrupt.To + -1).Frames, FrameKey.Of(corrupt.To + -1));
-        return frames.MoveNext() && frames.Current.Kind == FrameKind.Hole;
+        return frames.MoveNext() && frames.Current.IsHole;
     }
 
     private static FoundRecord? FirstRecord(ReadOnlySpan<byte> batch, in RecordBatchHeader header, long timestampMs, Offset from)

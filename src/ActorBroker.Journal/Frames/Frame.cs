@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Frames;
 
-/// <summary>What a <see cref="Frame"/> knows about its bytes. Only the first two kinds are stored.</summary>
+/// <summary>What a <see cref="Frame"/> knows about its bytes. Only the first three kinds are stored.</summary>
 internal enum FrameKind : byte
 {
     /// <summary>Each batch has a tag.</summary>
@@ -15,6 +15,9 @@ internal enum FrameKind : byte
 
     /// <summary>The bytes were already corrupt when they were framed, so the offsets must be repaired.</summary>
     Hole = 1,
+
+    /// <summary>A hole that a repair has left, and whose abort markers are all known.</summary>
+    CountedHole = 2,
 
     /// <summary>Stands in for corrupt frames. Its only tag is the sum of theirs, which the frames on both sides reveal.</summary>
     Summary,
@@ -74,6 +77,8 @@ internal struct Frame
 
     /// <summary>When the last batch was appended, by the broker's clock.</summary>
     public long WrittenMs { get; set; }
+
+    public readonly bool IsHole => Kind is FrameKind.Hole or FrameKind.CountedHole;
 
     public readonly bool IsFull => Kind != FrameKind.Batches || Count == MaxBatches || End - Start >= FullBytes;
 
@@ -140,7 +145,7 @@ internal struct Frame
 
     public readonly void Write(Span<byte> content, Offset baseOffset)
     {
-        Invariant.Holds(Kind is FrameKind.Batches or FrameKind.Hole);
+        Invariant.Holds(Kind == FrameKind.Batches || IsHole);
         content[0] = (byte)Kind;
         content[1] = (byte)Count;
         BinaryPrimitives.WriteInt32BigEndian(content[2..], checked((int)Start));

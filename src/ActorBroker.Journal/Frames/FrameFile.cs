@@ -86,6 +86,15 @@ internal sealed class FrameFile
 
     public static long BytesOf(int frames) => (frames + 1L) * Frame.EntryBytes;
 
+    /// <summary>Returns whether the frames have counted every abort marker that the segment has ever had. Any thread may call it.</summary>
+    public bool CountsAllAborts()
+    {
+        using var frames = new FrameCursor(this, FrameKey.Start);
+        while (frames.MoveNext())
+            if (frames.Current.Kind is not (FrameKind.Batches or FrameKind.CountedHole)) return false;
+        return true;
+    }
+
     /// <summary>Finds the last intact frame of a segment that the manifest has not sealed.</summary>
     /// <returns>The mark, or null if it is missing or corrupt.</returns>
     public FlushedMark? Load(long fileBytes)
@@ -121,11 +130,12 @@ internal sealed class FrameFile
 
     /// <summary>Records corrupt bytes at the segment's end.</summary>
     /// <param name="aborts">The abort markers that are known to be among them.</param>
-    public void AddHole(long bytes, Offset to, int aborts)
+    /// <param name="hasAllAborts">True if they can have had no others.</param>
+    public void AddHole(long bytes, Offset to, int aborts, bool hasAllAborts = false)
     {
         Invariant.Holds(bytes > 0 && to >= _last.To);
         BeginFrame();
-        _last.Kind = FrameKind.Hole;
+        _last.Kind = hasAllAborts ? FrameKind.CountedHole : FrameKind.Hole;
         _last.End += bytes;
         _last.To = to;
         _last.Aborts += aborts;

@@ -167,7 +167,7 @@ internal sealed class BatchWalk : IDisposable
     /// <summary>Returns the next position in the frame at which a batch may start, after one at which no intact batch does.</summary>
     private long NextCandidate()
     {
-        if (Frame.Kind == FrameKind.Hole) return Frame.End;
+        if (Frame.IsHole) return Frame.End;
         if (_untagged?.EndOfCorrupt(_next, followsIntact: _next == EndPosition) is { } end) return end;
         var bytes = _chunk.At(_next + 1, RecordBatchHeader.SizeBytes);
         if (bytes.Length < RecordBatchHeader.SizeBytes) return Frame.End;

@@ -49,18 +49,10 @@ internal static class LostCommits
         {
             var intact = segment.Aborts?.Intact() ?? [];
             if (intact.Count < segment.Frames.View.Last.Aborts) return null;
-            if (log.Damage.IsStale && log.Damage.StaleFrom <= segment.BaseOffset && HasHole(segment)) return null;
+            if (!segment.Frames.CountsAllAborts()) return null;
             found.AddRange(intact.Where(abort => abort.Marker >= lost.From).Select(abort => abort.Transaction));
         }
         return found;
-    }
-
-    private static bool HasHole(LogSegment segment)
-    {
-        using var frames = new FrameCursor(segment.Frames, FrameKey.Start);
-        while (frames.MoveNext())
-            if (frames.Current.Kind != FrameKind.Batches) return true;
-        return false;
     }
 
     private static IEnumerable<(RecordBatchHeader Batch, ControlRecord? Marker)> Batches(PartitionLog log, OffsetRange offsets)

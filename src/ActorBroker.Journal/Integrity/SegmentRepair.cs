@@ -26,6 +26,7 @@ internal sealed class SegmentRepair : IDisposable
     /// <summary>The corrupt segment's aborted transactions, by their markers.</summary>
     private readonly Dictionary<Offset, Abort> _aborts;
     private SegmentWriter? _writer;
+    private bool? _knowsAllAborts;
 
     /// <summary>True if the walk stands on a batch that is not written yet.</summary>
     private bool _hasOwnBatch;
@@ -161,7 +162,8 @@ internal sealed class SegmentRepair : IDisposable
     {
         var needed = Needed ?? throw new InvalidOperationException("The repair needs no offsets.");
         var left = needed.Intersect(new(needed.From, end));
-        Writer.AddHole(left.To, AbortsIn(left));
+        _knowsAllAborts ??= _aborts.Count == (Source.Aborts?.Count ?? 0) && Source.Frames.CountsAllAborts();
+        Writer.AddHole(left.To, AbortsIn(left), _knowsAllAborts.Value);
         _remaining.Add(left);
         Need(needed with { From = end });
     }

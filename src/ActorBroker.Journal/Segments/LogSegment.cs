@@ -160,11 +160,11 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
     }
 
     /// <summary>Records corrupt bytes that were written at the end.</summary>
-    /// <param name="aborts">The abort markers that are known to be among them.</param>
-    public void AddHole(long bytes, Offset to, IReadOnlyList<Abort> aborts)
+    /// <inheritdoc cref="FrameFile.AddHole" path="/param"/>
+    public void AddHole(long bytes, Offset to, IReadOnlyList<Abort> aborts, bool hasAllAborts = false)
     {
         foreach (var abort in aborts) OpenAborts().Append(abort);
-        _frames.AddHole(bytes, to, aborts.Count);
+        _frames.AddHole(bytes, to, aborts.Count, hasAllAborts);
     }
 
     /// <summary>Cuts the files to what the frames now say. The flush keeps a power cut from putting removed batches before the next

@@ -34,10 +34,10 @@ internal sealed class SegmentWriter(PartitionLog log, Offset baseOffset, int tru
     }
 
     /// <inheritdoc cref="LogSegment.AddHole"/>
-    public void AddHole(Offset to, IReadOnlyList<Abort> aborts)
+    public void AddHole(Offset to, IReadOnlyList<Abort> aborts, bool hasAllAborts)
     {
         Reserve(Unrepaired.Length);
-        Segment.AddHole(Unrepaired.Length, to, aborts);
+        Segment.AddHole(Unrepaired.Length, to, aborts, hasAllAborts);
         _output.Write(Unrepaired);
     }
 

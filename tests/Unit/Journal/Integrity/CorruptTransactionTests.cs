@@ -502,6 +502,24 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void A_commit_marker_is_written_again_after_a_repair_that_has_left_it_out()
+    {
+        var config = Config with { CleanupCompact = true };
+        using var peer = Filled(new(), later: 0);
+        using var log = Filled(_disk, later: 0);
+        log.Config = config;
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (Record(0).Length - 1));
+        log.Scrub();
+        LocalRepair.Run(log, needed => needed.From == Offset.Zero ? peer.ReadAll()[0] : [], TestBatch.Time);
+        Assert.Equal([(3, 4)], log.Corrupt());
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        Assert.Equal(ControlRecordType.Commit, ControlRecord.Of(log.ReadAll()[3])?.Type);
+    }
+
+    [Fact]
     public void A_transaction_whose_abort_is_lost_without_a_trace_is_not_committed()
     {
         using var log = WithoutIndex(Config);
