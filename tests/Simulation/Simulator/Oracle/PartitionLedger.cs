@@ -37,6 +37,9 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     /// <summary>A record stays here if its successor is revoked, because compaction may have removed it by then.</summary>
     private readonly HashSet<WrittenBatch.Record> _superseded = [];
 
+    /// <summary>The commit markers that were given up, and that a replica has written again.</summary>
+    private readonly HashSet<WrittenBatch> _rewritten = [];
+
     private long _writes;
 
     public TopicPartition Partition => partition;
@@ -188,7 +191,7 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         var start = deletedBefore();
         var records = batch.Records.Where(record => record.Offset >= start);
         if (Cleanup == Cleanup.Nothing) return records;
-        if (batch.Header.Attributes.IsControl || (IsInTransaction(batch) && batch.Marker?.Decides != ControlRecordType.Commit)) return [];
+        if (batch.Header.Attributes.IsControl || (IsInTransaction(batch) && !StaysCommitted(batch))) return [];
         return records.Where(record => record.Value is not null && !_superseded.Contains(record));
     }
 
@@ -211,6 +214,13 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
 
     private static bool IsInTransaction(WrittenBatch batch) => batch.Header.Attributes is { IsTransactional: true, IsControl: false };
 
+    /// <summary>If a commit marker has been given up, and no replica could tell its outcome, the producer's next marker decides.</summary>
+    private bool StaysCommitted(WrittenBatch batch) => batch.Marker is { Decides: ControlRecordType.Commit } marker
+        && (!marker.IsGivenUp || _rewritten.Contains(marker) || NextMarker(marker)?.Decides != ControlRecordType.Abort);
+
+    private WrittenBatch? NextMarker(WrittenBatch marker) => _committed.Find(next => next is { Decides: not null, IsGivenUp: false }
+        && next.Header.ProducerId == marker.Header.ProducerId && next.Header.BaseOffset > marker.Header.BaseOffset);
+
     /// <summary>A replica writes a lost commit marker again. It does not know the offset, so it takes one of those that were given
     /// up.</summary>
     private WrittenBatch? LostCommitFor(RawBatch stored)
@@ -221,7 +231,9 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
             return null;
         var rest = _committed.SkipWhile(batch => batch.Header.NextOffset <= header.BaseOffset).TakeWhile(batch => batch.IsGivenUp);
         var marker = rest.FirstOrDefault(batch => batch.Decides is not null && batch.Header.ProducerId == header.ProducerId);
-        return marker?.Decides == ControlRecordType.Commit ? marker : null;
+        if (marker?.Decides != ControlRecordType.Commit) return null;
+        _rewritten.Add(marker);
+        return marker;
     }
 
     private void CountAsLost(WrittenBatch batch)
