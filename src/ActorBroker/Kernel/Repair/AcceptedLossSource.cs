@@ -9,12 +9,20 @@ namespace ActorBroker.Repair;
 /// <summary>The source of last resort: empty batches for the offsets whose loss an operator has accepted.</summary>
 internal sealed class AcceptedLossSource(PartitionLog log, PartitionImage partition, BrokerId replica, DiskQueue disk) : ILogSource
 {
-    public bool IsEmpty => !Accepted.Any();
+    public bool IsEmpty => !DueAt(replica, partition).Any();
 
-    private IEnumerable<ReplicaFault> Accepted =>
-        partition.Health.Faults.Where(fault => fault.Is(replica, ReplicaFaultKind.Unrepairable) && fault.IsAccepted);
+    /// <summary>Returns the faults whose offsets a replica may give up now. A follower waits for a leader that gives up some of them too,
+    /// and copies its batches, because the two may not know the same about a lost transaction marker.</summary>
+    public static IEnumerable<ReplicaFault> DueAt(BrokerId replica, PartitionImage partition)
+    {
+        return AcceptedOf(replica).Where(own => replica == partition.Leader
+            || !AcceptedOf(partition.Leader).Any(leaders => leaders.From < own.To && own.From < leaders.To));
 
-    public Task<SourceBatches?> ReadAsync(Offset from) => disk.RunAsync(() => Accepted
+        IEnumerable<ReplicaFault> AcceptedOf(BrokerId broker) =>
+            partition.Health.Faults.Where(fault => fault.Is(broker, ReplicaFaultKind.Unrepairable) && fault.IsAccepted);
+    }
+
+    public Task<SourceBatches?> ReadAsync(Offset from) => disk.RunAsync(() => DueAt(replica, partition)
         .Select(fault => new OffsetRange(Offset.Max(fault.From, from), fault.To))
         .Where(range => !range.IsEmpty)
         .Select(range => new SourceBatches(range.From, EmptyBatches.For(log, range), range.To))
