@@ -12,15 +12,17 @@ internal static class LostCommits
 {
     /// <summary>Returns the transactions that were open before these offsets, have ended since, were not aborted, and have no later marker
     /// that commits them. Any thread may call it.</summary>
-    /// <returns>Each transaction's producer. There are none unless the log knows how all earlier transactions ended.</returns>
+    /// <returns>Each transaction's producer.</returns>
     /// <exception cref="IOException">The disk has failed.</exception>
     public static List<ProducerSnapshotEntry> In(PartitionLog log, OffsetRange lost)
     {
         // This is checked first, so that a transaction that is aborted meanwhile has its entry below.
-        if (log.FirstOpenTransaction is { IsNone: false } firstOpen && firstOpen < lost.From) return [];
+        var mayBeOpen = log.FirstOpenTransaction is { IsNone: false } firstOpen && firstOpen < lost.From;
         var ended = OpenAt(log, lost.From);
         if (ended.Count == 0 || AbortsFrom(log, lost) is not { } aborts) return [];
         ended.RemoveAll(producer => aborts.Exists(abort => abort.ProducerId == producer.ProducerId && abort.FirstOffset < lost.From));
+        // The abort of a later transaction shows that the producer's earlier one has ended.
+        if (mayBeOpen) ended.RemoveAll(producer => !aborts.Exists(abort => abort.ProducerId == producer.ProducerId));
         var undecided = ended.Select(producer => producer.ProducerId).ToHashSet();
         foreach (var (batch, marker) in Batches(log, new(lost.To, log.LogEndOffset)).TakeWhile(_ => undecided.Count > 0))
             if (marker is { } next && undecided.Remove(batch.ProducerId) && next.Type == ControlRecordType.Commit)

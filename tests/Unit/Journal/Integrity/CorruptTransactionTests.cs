@@ -464,6 +464,25 @@ public sealed class CorruptTransactionTests
         Assert.True(follower.FirstOpenTransaction.IsNone);
     }
 
+    [Fact]
+    public void A_later_abort_does_not_take_a_commit_that_is_given_up_while_another_transaction_is_open()
+    {
+        using var log = Filled(_disk, later: 0);
+        log.Append(Record(0, Producer + 1));
+        log.Append(Record(2));
+        log.Append(new ControlRecord(ControlRecordType.Commit, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
+        log.Append(Record(3));
+        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        log.Scrub();
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        using var follower = CopyOf(log);
+        Assert.Equal([0, 7], AbortedFrom(follower));
+        Assert.Equal(new(4), follower.FirstOpenTransaction);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -591,10 +610,10 @@ public sealed class CorruptTransactionTests
         return log;
     }
 
-    private static byte[] Record(int sequence)
+    private static byte[] Record(int sequence, long producer = Producer)
     {
         using var builder = new RecordBatchBuilder(
-            new() { ProducerId = Producer, ProducerEpoch = 0, BaseSequence = sequence, IsTransactional = true });
+            new() { ProducerId = producer, ProducerEpoch = 0, BaseSequence = sequence, IsTransactional = true });
         builder.Append(TestBatch.Time, "key"u8.ToArray(), "value"u8.ToArray());
         return builder.Build();
     }
