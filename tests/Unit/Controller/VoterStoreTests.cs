@@ -2,6 +2,7 @@ using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
+using ActorBroker.Tests.Unit.Journal.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Unit.Controller;
@@ -130,6 +131,23 @@ public sealed class VoterStoreTests
         store.Scrub(voter);
 
         Assert.True(_disk.FileExists(path));
+    }
+
+    [Fact]
+    public void A_misdirected_batch_is_not_taken_for_an_entry_of_a_later_release()
+    {
+        using (var store = Open())
+        {
+            store.Run(new VoterEffect.SaveMeta(Vote));
+            store.Run(new VoterEffect.Write(Offset.Zero, [new(Vote.VotedEpoch, new byte[200])]));
+            store.Flush();
+        }
+        var segment = Path.Combine(Folder, "entries-0", "00000000000000000000.log");
+        var bytes = _disk.ReadAll(segment).ToArray();
+        TestBatch.Of(1).CopyTo(bytes, 0);
+        _disk.WriteAll(segment, bytes);
+
+        Assert.Null(JournalFormat.Check(_disk, Folder));
     }
 
     private VoterStore Open() => VoterStore.Open(_disk, Folder, static () => 1000, NullLogger.Instance);

@@ -1,16 +1,16 @@
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Inspection;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Controller.Quorum;
 
 /// <summary>Detects a journal of a later release without changing any file, which opening a <see cref="VoterStore"/> would do.</summary>
 internal static class JournalFormat
 {
-    /// <summary>Decodes the parts of the journal that have a valid CRC. Corruption is left to the voter, which can repair it.</summary>
+    /// <summary>Decodes the parts of the journal that are intact. Corruption is left to the voter, which can repair it.</summary>
     /// <returns>The voters that those parts name, or null.</returns>
     /// <exception cref="LogStorageException">This release can't decode the journal.</exception>
     /// <exception cref="IOException">A file can't be read.</exception>
@@ -37,8 +37,8 @@ internal static class JournalFormat
     {
         List<QuorumEntry> entries = [];
         foreach (var path in EntryBatch.SegmentsIn(files, log))
-            foreach (var batch in new RecordBatches(WholeFile.Read(files, path)))
-                if (batch.Header.BaseOffset >= from && EntryBatch.HasValidCrc(batch.Bytes))
+            foreach (var batch in SegmentDump.Batches(files, path, SegmentDump.FramesBeside(files, path)))
+                if (batch.IsValid && batch.Header.BaseOffset >= from && EntryBatch.HasValidCrc(batch.Bytes))
                     entries.Add(EntryBatch.Read(batch.Bytes, out _));
         return entries;
     }
