@@ -66,7 +66,8 @@ internal static class CopyCensus
             held.Add(batch);
             if (ledger.Cleanup != Cleanup.Nothing && previous?.End == stored.Position)
                 held.UnionWith(Between(ledger, previous.Header.NextOffset, stored.Header.BaseOffset));
-            previous = stored;
+            // A batch that a misdirected write has put out of order shows no gap.
+            previous = stored.Header.BaseOffset < previous?.Header.NextOffset ? null : stored;
         }
         return held;
     }
