@@ -119,7 +119,7 @@ internal static class LogMaintaining
         log.Manifest.Invalidate();
         log.LogStartOffset = offset;
         if (log.HighWatermark < offset) log.HighWatermark = offset;
-        log.Epochs = log.Epochs.TruncatedBefore(offset);
+        log.Epochs = log.Epochs.ForLog(offset, log.LogEndOffset);
         log.Damage.KeepOnly(new(offset, log.LogEndOffset));
     }
 }

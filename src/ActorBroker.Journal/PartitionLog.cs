@@ -39,7 +39,7 @@ internal sealed class PartitionLog : IDisposable
         Compaction = new(recovered.CleanedUpTo, removedBelow, nowMs);
         Compaction.Truncated(recovered.End);
         Quarantine = new(place.Files, place.Directory, recovered.Folder.HasQuarantine);
-        _epochs = recovered.Epochs.TruncatedTo(recovered.End).TruncatedBefore(logStart);
+        _epochs = recovered.Epochs.TruncatedTo(recovered.End).ForLog(logStart, recovered.End);
         _logStart = logStart.Value;
         _highWatermark = Offset.Max(logStart, Offset.Min(recovered.HighWatermark, recovered.End)).Value;
         _truncations = truncations;

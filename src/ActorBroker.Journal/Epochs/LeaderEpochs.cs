@@ -74,6 +74,9 @@ internal sealed class LeaderEpochs
         return kept == Entries.Length ? this : new(Entries[..kept]);
     }
 
+    /// <summary>Keeps the epochs of a log's records. A drained log keeps that of its last record, by which elections compare it.</summary>
+    public LeaderEpochs ForLog(Offset start, Offset end) => TruncatedBefore(Offset.Min(start, end + -1));
+
     /// <summary>Removes the epochs below a new log start, whose own epoch then starts there.</summary>
     public LeaderEpochs TruncatedBefore(Offset startOffset)
     {

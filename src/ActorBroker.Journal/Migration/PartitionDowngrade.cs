@@ -38,7 +38,7 @@ internal sealed class PartitionDowngrade(LogPlace place, ILogger logger)
         foreach (var offset in OldPartitionFiles.OffsetsOf(_files, _folder, SegmentName.Producers))
             if (ProducerSnapshot.Read(place, offset) is { } producers)
                 OldProducerSnapshot.Write(place, offset, producers);
-        OldEpochFile.Write(_files, _folder, log.Epochs.TruncatedTo(end), log.LogStartOffset);
+        OldEpochFile.Write(_files, _folder, log.Epochs.TruncatedBefore(log.LogStartOffset).TruncatedTo(end), log.LogStartOffset);
         OldPartitionFiles.WriteTopicId(_files, _folder, place.TopicId);
         if (entry?.CopyFolder is not null) OldPartitionFiles.WriteCompleteMark(_files, _folder, place.Partition);
         using var forwarding = new ForwardingFile(_files, _folder, place.Partition);

@@ -11,10 +11,10 @@ internal sealed record LogPosition(BrokerId Replica, Offset End, Offset HighWate
 {
     public const int MaxEpochs = 4;
 
-    /// <summary>The epoch of the last record, or none if the log is empty.</summary>
+    /// <summary>The epoch of the last record, or none if the log never had one.</summary>
     public Epoch LastEpoch => EpochAt(End + -1);
 
-    /// <summary>True if all records were committed and deleted, so that the log no longer knows their epochs.</summary>
+    /// <summary>True if all records were committed and deleted, and the log does not know their epochs.</summary>
     public bool IsDrained => LastEpoch.IsNone && HighWatermark == End;
 
     /// <returns>None if the offset is before the known epochs.</returns>

@@ -65,6 +65,23 @@ public sealed class RetentionTests
         Assert.Equal(end, log.Append(TestBatch.Of(1)).BaseOffset);
     }
 
+    /// <summary>Without it, a longer log of an older epoch would win an election.</summary>
+    [Fact]
+    public void A_drained_log_keeps_the_epoch_of_its_last_record()
+    {
+        var config = new LogConfig { RetentionMs = -1 };
+        var log = _disk.Open(config);
+        log.Append(TestBatch.Of(3), epoch: 1);
+        log.Append(TestBatch.Of(3), epoch: 2);
+        log.AdvanceLogStart(log.LogEndOffset, TestBatch.Time);
+        Assert.Equal(new(2), log.Epochs.At(new(5)));
+
+        log.Close(clean: true);
+        using var reopened = _disk.Open(config);
+        Assert.Equal(new(2), reopened.Epochs.At(new(5)));
+        Assert.Equal(new(6), reopened.LogStartOffset);
+    }
+
     [Fact]
     public void Records_above_the_high_watermark_are_kept()
     {
