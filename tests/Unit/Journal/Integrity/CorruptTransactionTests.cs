@@ -12,18 +12,13 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
+using static ActorBroker.Tests.Unit.Journal.Integrity.TransactionLogs;
 
 namespace ActorBroker.Tests.Unit.Journal.Integrity;
 
-/// <summary>No fault of a marker or a transaction index may turn aborted records into committed ones. Each log has an aborted record at
-/// offset 0, its marker at 1, and a committed transaction of the same producer at 2 and 3.</summary>
+/// <summary>No fault of a marker or a transaction index may turn aborted records into committed ones.</summary>
 public sealed class CorruptTransactionTests
 {
-    private const int Producer = 7;
-
-    private static readonly LogConfig Config = new() { SegmentBytes = 1000, FlushMessages = 1 };
-    private static readonly int BitOfAbortMarker = 8 * (Record(0).Length + 65);
-
     private static readonly ReadKeyRequest CommittedOfKey =
         new("orders", 0, "key"u8.ToArray()) { IsolationLevel = IsolationLevel.ReadCommitted, MaxBytes = 1 << 20 };
 
@@ -32,7 +27,7 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_lost_index_is_found_by_the_scrubber_and_rebuilt()
     {
-        using var log = WithoutIndex(Config);
+        using var log = WithoutIndex(_disk, Config);
         Assert.True(log.Scrub().HasFoundWrongIndex);
         Assert.Null(AbortedAtStart(log));
         log.ApplyRetention(TestBatch.Time);
@@ -58,7 +53,7 @@ public sealed class CorruptTransactionTests
     [InlineData(true)]
     public void A_lost_index_that_was_found_is_rebuilt_after_a_restart_or_a_move(bool moves)
     {
-        using (var scrubbed = WithoutIndex(Config))
+        using (var scrubbed = WithoutIndex(_disk, Config))
         {
             scrubbed.Scrub();
             scrubbed.Close(clean: true);
@@ -73,7 +68,7 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_rebuild_that_waits_for_a_repair_is_remembered_after_a_crash()
     {
-        using (var waiting = WithoutIndex(Config))
+        using (var waiting = WithoutIndex(_disk, Config))
         {
             waiting.Scrub();
             CorruptEndOfFirstSegment();
@@ -87,7 +82,7 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_reset_cancels_a_pending_rebuild()
     {
-        using var log = WithoutIndex(Config);
+        using var log = WithoutIndex(_disk, Config);
         log.Scrub();
         log.ResetTo(new(100), TestBatch.Time);
         Assert.False(log.Damage.IsStale);
@@ -96,7 +91,7 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_pending_rebuild_does_not_prevent_closing_a_log_to_move_it_off_a_full_disk()
     {
-        using var log = WithoutIndex(Config);
+        using var log = WithoutIndex(_disk, Config);
         log.Scrub();
         _disk.Files.FreeBytes = 0;
         log.Close(clean: true);
@@ -212,7 +207,7 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_key_is_not_read_until_a_lost_index_is_rebuilt()
     {
-        using var log = WithoutIndex(Config with { HasKeyIndex = true });
+        using var log = WithoutIndex(_disk, Config with { HasKeyIndex = true });
         log.Scrub();
         Assert.Null(log.ReadKey(CommittedOfKey, log.LogEndOffset));
 
@@ -397,7 +392,7 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void Compaction_does_not_run_with_a_lost_index()
     {
-        using var log = WithoutIndex(Config with { CleanupCompact = true });
+        using var log = WithoutIndex(_disk, Config with { CleanupCompact = true });
         using var compaction = new LogCompaction(log, log.FindDirty(TestBatch.Time)!.Value, maxKeyBytes: 1 << 20, TestBatch.Time);
         Assert.Throws<LogStorageException>(() => compaction.Continue());
         Assert.True(log.Damage.CanRebuild);
@@ -406,7 +401,7 @@ public sealed class CorruptTransactionTests
     [Fact]
     public void A_crash_while_the_index_is_rebuilt_does_not_lose_its_entries()
     {
-        using (var log = WithoutIndex(Config))
+        using (var log = WithoutIndex(_disk, Config))
         {
             log.Scrub();
             _disk.Files.FailWrite = path => path.EndsWith(SegmentName.Aborts, StringComparison.Ordinal);
@@ -429,145 +424,6 @@ public sealed class CorruptTransactionTests
         Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
     }
 
-    [Fact]
-    public void A_transaction_stays_aborted_when_its_marker_is_given_up()
-    {
-        using var log = Filled(_disk, later: 20);
-        _disk.Files.FlipBit(_disk.PathOf(0), BitOfAbortMarker);
-        log.Scrub();
-        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
-        Assert.False(log.Scrub().HasFoundWrongIndex);
-        Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
-    }
-
-    /// <summary>The follower stands for any reader that has only the batches.</summary>
-    [Theory]
-    [InlineData(ControlRecordType.Abort, new long[] { 0, 4 })]
-    [InlineData(ControlRecordType.Commit, new long[] { 0 })]
-    [InlineData(null, new long[] { 0 })]
-    internal void A_transaction_stays_committed_when_its_marker_is_given_up(ControlRecordType? next, long[] abortedFrom)
-    {
-        using var log = Filled(_disk, later: 0);
-        var end = log.SizeBytes;
-        if (next is { } outcome)
-        {
-            log.Append(Record(2));
-            log.Append(new ControlRecord(outcome, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
-        }
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (end - 1));
-        log.Scrub();
-
-        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
-
-        using var follower = CopyOf(log);
-        Assert.Equal(abortedFrom, AbortedFrom(follower));
-        Assert.True(follower.FirstOpenTransaction.IsNone);
-    }
-
-    [Fact]
-    public void A_later_abort_does_not_take_a_commit_that_is_given_up_while_another_transaction_is_open()
-    {
-        using var log = Filled(_disk, later: 0);
-        log.Append(Record(0, Producer + 1));
-        log.Append(Record(2));
-        log.Append(new ControlRecord(ControlRecordType.Commit, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
-        log.Append(Record(3));
-        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
-        log.Scrub();
-
-        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
-
-        using var follower = CopyOf(log);
-        Assert.Equal([0, 7], AbortedFrom(follower));
-        Assert.Equal(new(4), follower.FirstOpenTransaction);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_transaction_that_has_only_lost_a_record_is_not_committed(bool isAborted)
-    {
-        using var log = Filled(_disk, later: 0);
-        log.Append(Record(2));
-        log.Append(Record(3));
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
-        if (isAborted) log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
-        log.Scrub();
-
-        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
-
-        using var follower = CopyOf(log);
-        Assert.Equal(isAborted ? [0, 4] : [0], AbortedFrom(follower));
-        Assert.Equal(isAborted ? Offset.None : new(4), follower.FirstOpenTransaction);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void An_earlier_loss_does_not_make_a_later_one_commit_the_next_transaction(bool isAborted)
-    {
-        using var log = Filled(_disk, later: 0);
-        var commitEnd = log.SizeBytes;
-        log.Append(Record(2));
-        log.Append(Record(3));
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (commitEnd - 1));
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
-        if (isAborted) log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
-        log.Scrub();
-
-        Assert.Empty(LostCommits.In(log, new(new(5), new(6))));
-        Assert.Single(LostCommits.In(log, new(new(3), new(4))));
-    }
-
-    [Fact]
-    public void A_commit_marker_is_written_again_after_a_repair_that_has_left_it_out()
-    {
-        var config = Config with { CleanupCompact = true };
-        using var peer = Filled(new(), later: 0);
-        using var log = Filled(_disk, later: 0);
-        log.Config = config;
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (Record(0).Length - 1));
-        log.Scrub();
-        LocalRepair.Run(log, needed => needed.From == Offset.Zero ? peer.ReadAll()[0] : [], TestBatch.Time);
-        Assert.Equal([(3, 4)], log.Corrupt());
-
-        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
-
-        Assert.Equal(ControlRecordType.Commit, ControlRecord.Of(log.ReadAll()[3])?.Type);
-    }
-
-    [Fact]
-    public void A_transaction_whose_abort_is_lost_without_a_trace_is_not_committed()
-    {
-        using var log = WithoutIndex(Config);
-        _disk.Files.FlipBit(_disk.PathOf(0), BitOfAbortMarker);
-        log.Scrub();
-
-        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
-
-        Assert.Equal(0, TestBatch.Header(log.ReadAll()[1]).RecordCount);
-    }
-
-    private static PartitionLog CopyOf(PartitionLog log)
-    {
-        var follower = new TestDisk().Open(Config);
-        foreach (var batch in log.ReadAll()) Assert.True(follower.TryStageFromLeader(batch, TestBatch.Time));
-        follower.WriteStaged(TestBatch.Time);
-        return follower;
-    }
-
-    private static IEnumerable<long> AbortedFrom(PartitionLog log) =>
-        log.AbortedBetween(log.Segments, Offset.Zero, log.LogEndOffset).Select(transaction => transaction.FirstOffset.Value);
-
-    /// <returns>The producers whose records a read_committed consumer skips, or null if it gets no records.</returns>
-    private static long[]? AbortedAtStart(PartitionLog log)
-    {
-        Assert.True(log.TryReadCommitted(Offset.Zero, log.LogEndOffset, int.MaxValue, minOneBatch: true, out var range, out var aborted));
-        using (range) return range.IsEmpty ? null : [.. aborted.Select(transaction => transaction.ProducerId)];
-    }
-
     private void CorruptEndOfFirstSegment() => _disk.Files.FlipBit(_disk.PathOf(0), 8 * (_disk.Files.ReadAll(_disk.PathOf(0)).Length - 1));
 
     private void ReplaceWithCopy(PartitionLog closed)
@@ -579,15 +435,6 @@ public sealed class CorruptTransactionTests
         _disk.Files.RenameDirectory(Copy, TestDisk.Folder);
     }
 
-    private PartitionLog WithoutIndex(LogConfig config)
-    {
-        Filled(_disk, later: 20).Close(clean: true);
-        var log = _disk.Open(config);
-        log.HighWatermark = log.LogEndOffset;
-        _disk.Truncate(_disk.PathOf(0, SegmentName.Aborts), 0);
-        return log;
-    }
-
     /// <summary>Returns a log that must read its aborted transactions from the disk.</summary>
     private PartitionLog Reopened(int later)
     {
@@ -595,26 +442,5 @@ public sealed class CorruptTransactionTests
         var log = _disk.Open(Config);
         log.HighWatermark = log.LogEndOffset;
         return log;
-    }
-
-    private static PartitionLog Filled(TestDisk disk, int later)
-    {
-        var log = disk.Open(Config);
-        log.Append(Record(0));
-        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
-        log.Append(Record(1));
-        log.Append(new ControlRecord(ControlRecordType.Commit, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
-        log.AppendMany(later);
-        log.Flush();
-        log.HighWatermark = log.LogEndOffset;
-        return log;
-    }
-
-    private static byte[] Record(int sequence, long producer = Producer)
-    {
-        using var builder = new RecordBatchBuilder(
-            new() { ProducerId = producer, ProducerEpoch = 0, BaseSequence = sequence, IsTransactional = true });
-        builder.Append(TestBatch.Time, "key"u8.ToArray(), "value"u8.ToArray());
-        return builder.Build();
     }
 }

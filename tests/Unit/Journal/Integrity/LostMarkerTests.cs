@@ -1,0 +1,151 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Support;
+using static ActorBroker.Tests.Unit.Journal.Integrity.TransactionLogs;
+
+namespace ActorBroker.Tests.Unit.Journal.Integrity;
+
+/// <summary>Accepting a loss must not change the outcome of a transaction.</summary>
+public sealed class LostMarkerTests
+{
+    private readonly TestDisk _disk = new();
+
+    [Fact]
+    public void A_transaction_stays_aborted_when_its_marker_is_given_up()
+    {
+        using var log = Filled(_disk, later: 20);
+        _disk.Files.FlipBit(_disk.PathOf(0), BitOfAbortMarker);
+        log.Scrub();
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+        Assert.False(log.Scrub().HasFoundWrongIndex);
+        Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    /// <summary>The follower stands for any reader that has only the batches.</summary>
+    [Theory]
+    [InlineData(ControlRecordType.Abort, new long[] { 0, 4 })]
+    [InlineData(ControlRecordType.Commit, new long[] { 0 })]
+    [InlineData(null, new long[] { 0 })]
+    internal void A_transaction_stays_committed_when_its_marker_is_given_up(ControlRecordType? next, long[] abortedFrom)
+    {
+        using var log = Filled(_disk, later: 0);
+        var end = log.SizeBytes;
+        if (next is { } outcome)
+        {
+            log.Append(Record(2));
+            log.Append(new ControlRecord(outcome, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        }
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (end - 1));
+        log.Scrub();
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        using var follower = CopyOf(log);
+        Assert.Equal(abortedFrom, AbortedFrom(follower));
+        Assert.True(follower.FirstOpenTransaction.IsNone);
+    }
+
+    [Fact]
+    public void A_lost_commit_survives_a_later_abort_while_another_transaction_is_open()
+    {
+        using var log = Filled(_disk, later: 0);
+        log.Append(Record(0, Producer + 1));
+        log.Append(Record(2));
+        log.Append(new ControlRecord(ControlRecordType.Commit, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
+        log.Append(Record(3));
+        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        log.Scrub();
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        using var follower = CopyOf(log);
+        Assert.Equal([0, 7], AbortedFrom(follower));
+        Assert.Equal(new(4), follower.FirstOpenTransaction);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_transaction_that_has_only_lost_a_record_is_not_committed(bool isAborted)
+    {
+        using var log = Filled(_disk, later: 0);
+        log.Append(Record(2));
+        log.Append(Record(3));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
+        if (isAborted) log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        log.Scrub();
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        using var follower = CopyOf(log);
+        Assert.Equal(isAborted ? [0, 4] : [0], AbortedFrom(follower));
+        Assert.Equal(isAborted ? Offset.None : new(4), follower.FirstOpenTransaction);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_earlier_loss_does_not_make_a_later_one_commit_the_next_transaction(bool isAborted)
+    {
+        using var log = Filled(_disk, later: 0);
+        var commitEnd = log.SizeBytes;
+        log.Append(Record(2));
+        log.Append(Record(3));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (commitEnd - 1));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
+        if (isAborted) log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        log.Scrub();
+
+        Assert.Empty(LostCommits.In(log, new(new(5), new(6))));
+        Assert.Single(LostCommits.In(log, new(new(3), new(4))));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_commit_marker_is_written_again_after_a_repair_that_has_left_it_out(bool restarts)
+    {
+        var config = Config with { CleanupCompact = true };
+        using var peer = Filled(new(), later: 0);
+        using var log = Filled(_disk, later: 0);
+        log.Config = config;
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (log.SizeBytes - 1));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (Record(0).Length - 1));
+        log.Scrub();
+        LocalRepair.Run(log, needed => needed.From == Offset.Zero ? peer.ReadAll()[0] : [], TestBatch.Time);
+        Assert.Equal([(3, 4)], log.Corrupt());
+        if (restarts) log.Close(clean: true);
+        using var current = restarts ? _disk.Open(config) : log;
+        current.Scrub();
+
+        EmptyBatches.ReplaceDamage(current, TestBatch.Time);
+
+        Assert.Equal(ControlRecordType.Commit, ControlRecord.Of(current.ReadAll()[3])?.Type);
+    }
+
+    [Fact]
+    public void A_transaction_whose_abort_is_lost_without_a_trace_is_not_committed()
+    {
+        using var log = WithoutIndex(_disk, Config);
+        _disk.Files.FlipBit(_disk.PathOf(0), BitOfAbortMarker);
+        log.Scrub();
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        Assert.Equal(0, TestBatch.Header(log.ReadAll()[1]).RecordCount);
+    }
+
+    private static PartitionLog CopyOf(PartitionLog log)
+    {
+        var follower = new TestDisk().Open(Config);
+        foreach (var batch in log.ReadAll()) Assert.True(follower.TryStageFromLeader(batch, TestBatch.Time));
+        follower.WriteStaged(TestBatch.Time);
+        return follower;
+    }
+
+    private static IEnumerable<long> AbortedFrom(PartitionLog log) =>
+        log.AbortedBetween(log.Segments, Offset.Zero, log.LogEndOffset).Select(transaction => transaction.FirstOffset.Value);
+}
