@@ -28,6 +28,23 @@ public sealed class DirectoryDowngradeTests
             Path.GetFileName(path)));
     }
 
+    /// <summary>The old format takes the first epoch's offset for the log start, and a drained log has an epoch before its start.</summary>
+    [Fact]
+    public void It_does_not_bring_back_the_last_record_of_a_drained_log()
+    {
+        var directory = _current.Open();
+        var log = OpenLog(directory, Table);
+        var end = log.LogEndOffset;
+        log.AdvanceLogStart(end, TestBatch.Time);
+        directory.Close(clean: true, brokerEpoch: 9);
+
+        _current.Downgrade();
+
+        var epochs = OldEpochFile.ReadUnverified(_current.Files, FolderOf(Table));
+        Assert.DoesNotContain(epochs.Entries, entry => entry.StartOffset < end);
+        Assert.Equal(end, OpenLog(_current.Open(), Table).LogStartOffset);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
