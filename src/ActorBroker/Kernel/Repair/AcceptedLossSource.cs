@@ -16,7 +16,7 @@ internal sealed class AcceptedLossSource(PartitionLog log, PartitionImage partit
     public static IEnumerable<ReplicaFault> DueAt(BrokerId replica, PartitionImage partition)
     {
         return AcceptedOf(replica).Where(own => replica == partition.Leader
-            || !AcceptedOf(partition.Leader).Any(leaders => leaders.From < own.To && own.From < leaders.To));
+            || !AcceptedOf(partition.Leader).Any(other => new OffsetRange(other.From, other.To).Overlaps(new(own.From, own.To))));
 
         IEnumerable<ReplicaFault> AcceptedOf(BrokerId broker) =>
             partition.Health.Faults.Where(fault => fault.Is(broker, ReplicaFaultKind.Unrepairable) && fault.IsAccepted);
