@@ -13,7 +13,7 @@ namespace ActorBroker.Core.Controller;
 /// <item>It contains all records that any replica knows to be committed.</item>
 /// <item>It contains the best log among the replicas that were last in sync and have lost nothing that they know of.</item>
 /// </list>
-/// A log that began empty at the leader's start has no epoch. Under the second rule, it wins against logs without later records.
+/// An empty log may have no epoch. If its replica is among those of the second rule, it wins against logs without later records.
 /// </remarks>
 internal sealed class LogComparison(PartitionImage partition)
 {

@@ -11,7 +11,7 @@ internal sealed record LogPosition(BrokerId Replica, Offset End, Offset HighWate
 {
     public const int MaxEpochs = 4;
 
-    /// <summary>The epoch of the last record, or none if the log never had one.</summary>
+    /// <summary>The epoch of the last record, or none if the log does not know it.</summary>
     public Epoch LastEpoch => EpochAt(End + -1);
 
     /// <summary>True if all records were committed and deleted, and the log does not know their epochs.</summary>
