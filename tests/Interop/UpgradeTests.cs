@@ -16,6 +16,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     private const string Topic = "chaos";
     private const int Partitions = 6;
     private static readonly TimeSpan _healing = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
     private static readonly short _level = (short)MetadataVersions.Supported.Max;
 
     [SkippableTheory]
@@ -92,7 +93,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         async Task ReplaceAsync(int id, string? executable)
         {
             output.WriteLine(
-                $"Broker {id} gets the {(executable is null ? "new" : "old")} release; the controller is {cluster.Controller()}");
+                $"{DateTime.UtcNow:T}: broker {id} gets the {(executable is null ? "new" : "old")} release; the controller is "
+                + cluster.Controller());
             await RunSectionAsync(
                 executable is null ? "## Replace the brokers" : "## Roll back", cluster[id].Process, executable, id, cluster.Bootstrap);
             await load.UntilWrittenAsync();
@@ -169,13 +171,15 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             var (code, text) = await RunAsync(line, bootstrap);
             if (code == 0) return text;
             Assert.False(timeout.IsCancellationRequested, $"{line}: {text}");
+            await Task.Delay(_retryInterval, CancellationToken.None);
         }
     }
 
     private static async Task<(int Code, string Text)> RunAsync(string line, string bootstrap)
     {
-        await using var command = ChildProcess.Start(
-            Repository.Broker, line.Replace("$B", bootstrap, StringComparison.Ordinal).Split(' ')[1..]);
+        var arguments = line.Replace("$B", bootstrap, StringComparison.Ordinal).Split(' ')[1..];
+        string[] words = [.. Priority.Raised, Repository.Broker, .. arguments];
+        await using var command = ChildProcess.Start(words[0], words[1..]);
         var code = await command.ExitAsync();
         return (code, command.Errors + string.Join('\n', await command.RestOfLinesAsync().ToListAsync()));
     }

@@ -7,6 +7,7 @@ namespace ActorBroker.Tests.Simulation;
 /// Simulates clusters under random faults. <c>ACTORBROKER_SIMULATION_SEEDS=10000</c> runs more seeds,
 /// <c>ACTORBROKER_SIMULATION_FROM=300</c> starts with another seed, and <c>ACTORBROKER_SIMULATION_SEED=17</c> runs a single one
 /// with a trace in a file. <c>ACTORBROKER_SIMULATION_SECONDS=600</c> searches for that long, and prefers seeds with disk faults.
+/// With a number of seeds, it is their time limit instead.
 /// </summary>
 public sealed class SimulationTests(Simulators simulators, ITestOutputHelper output) : IClassFixture<Simulators>
 {
@@ -24,7 +25,9 @@ public sealed class SimulationTests(Simulators simulators, ITestOutputHelper out
         else if (Number("ACTORBROKER_SIMULATION_SECONDS") is { } seconds)
         {
             var search = new TimedSearch(TimeSpan.FromSeconds(seconds));
-            var reports = await simulators.RunAsync(search.SeedsFrom(first).Select(seed => $"aimed {seed}"));
+            var reports = await simulators.RunAsync(Number("ACTORBROKER_SIMULATION_SEEDS") is { } count
+                ? search.SeedsFrom(first).Take(count).Select(seed => $"{seed}")
+                : search.SeedsFrom(first).Select(seed => $"aimed {seed}"));
             simulators.Announce(search.Summary(reports.Passed.Length + reports.Failed.Length, $"simulation seeds (from {first})"));
             AssertPassed(reports);
         }

@@ -116,6 +116,7 @@ internal sealed class ChaosNode : IAsyncDisposable
             "leader.imbalance.check.interval.seconds=3", // After a fault, each broker soon leads partitions again.
             .. settings,
         ], namespaces?.CommandOf(Id), release is null ? null : Path.Combine(release, "actorbroker"));
+        Process.RestartsUnderLoad = true;
     }
 
     private static Dictionary<int, int> Processes(IEnumerable<ChaosNode> nodes) =>

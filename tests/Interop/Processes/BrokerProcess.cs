@@ -24,6 +24,9 @@ internal sealed class BrokerProcess : IAsyncDisposable
     /// <summary>The executable of the next start; null: that of this repository.</summary>
     public string? Executable { get; set; }
 
+    /// <summary>Restarts run at a raised <see cref="Priority"/> until the broker is ready.</summary>
+    public bool RestartsUnderLoad { get; set; }
+
     /// <summary><c>host:port</c>, the same after a restart.</summary>
     public string Bootstrap { get; }
 
@@ -121,7 +124,9 @@ internal sealed class BrokerProcess : IAsyncDisposable
     {
         await _process.DisposeAsync();
         _earlierLogs += _process.Errors;
-        await LaunchAsync(Data, Bootstrap, _arguments, _wrapper, Executable, started => _process = started);
+        string[] wrapper = [.. RestartsUnderLoad ? Priority.Raised : [], .. _wrapper];
+        await LaunchAsync(Data, Bootstrap, _arguments, wrapper, Executable, started => _process = started);
+        if (RestartsUnderLoad) await Priority.ResetAsync(ProcessId);
     }
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
