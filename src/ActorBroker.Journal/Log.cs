@@ -91,4 +91,9 @@ internal static partial class Log
     [LoggerMessage(1019, LogLevel.Error,
         "{Directory} contained segments of another partition or of a deleted topic. They have been moved to {Stray}")]
     public static partial void ForeignSegments(ILogger logger, string directory, string stray);
+
+    [LoggerMessage(1020, LogLevel.Warning,
+        "{Directory}: the lost offsets may have included the abort marker of the transaction that begins at offset {First}. Its records "
+        + "before offset {Marker} now count as aborted, even if it was committed")]
+    public static partial void OutcomeLost(ILogger logger, string directory, long first, long marker);
 }

@@ -45,24 +45,30 @@ internal static class LogAppending
         }
 
         /// <summary>Stages batches of the leader unchanged: they keep its offsets, epochs and timestamps.</summary>
+        /// <remarks>If the last of several batches follows a gap, nothing confirms its offset, so it is left for the next fetch. A leader
+        /// of 0.2.0 checks only the batch with which a response begins.</remarks>
+        /// <param name="leaderEpoch">The epoch of the fetch. A leader that is deposed while it responds may send its successor's batches,
+        /// which need not continue the same history.</param>
         /// <returns>False if the bytes are not whole, valid batches that continue this log. Nothing is staged then.</returns>
-        public bool TryStageFromLeader(ReadOnlyMemory<byte> batches, long nowMs)
+        public bool TryStageFromLeader(ReadOnlyMemory<byte> batches, long nowMs, Epoch? leaderEpoch = null)
         {
             var next = log.NextOffset;
             batches = EmptyBatches.StartingAt(next, batches);
             var epoch = log.Epochs.Latest;
             var bytes = 0;
+            var confirmedBytes = 0;
             foreach (var batch in new RecordBatches(batches.Span))
             {
                 if (batch.Header.BaseOffset < next || batch.Header.LeaderEpoch < epoch || !batch.Header.Fits(batch.Bytes.Length))
                     return false;
-                if (batch.Header.Crc != RecordBatchHeader.ComputeCrc(batch.Bytes)) return false;
+                if (batch.Header.LeaderEpoch > leaderEpoch || batch.Header.Crc != RecordBatchHeader.ComputeCrc(batch.Bytes)) return false;
+                confirmedBytes = bytes > 0 && batch.Header.BaseOffset > next ? bytes : bytes + batch.Bytes.Length;
                 next = batch.Header.NextOffset;
                 epoch = batch.Header.LeaderEpoch;
                 bytes += batch.Bytes.Length;
             }
             if (bytes != batches.Length) return false;
-            foreach (var batch in new RecordBatches(batches.Span))
+            foreach (var batch in new RecordBatches(batches.Span[..confirmedBytes]))
                 AddStaged(log, batches.Slice(batch.Position, batch.Bytes.Length), batch.Header, nowMs);
             return true;
         }

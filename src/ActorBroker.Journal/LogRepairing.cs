@@ -72,6 +72,7 @@ internal static class LogRepairing
         public void LowerLogStart(Offset start) => log.Guarded("Lowering the log start of", isAtomic: true, change: () =>
         {
             Invariant.Holds(start < log.LogStartOffset && log.LogStartOffset < log.LogEndOffset);
+            log.Deleted.FreeNames(start);
             var segments = log.Segments;
             var first = segments.All[0];
             if (first.BaseOffset < log.LogStartOffset)
@@ -88,6 +89,7 @@ internal static class LogRepairing
                 // The records are older than the first segment, so they must not delay its expiry.
                 segments = segments.Replace(0, 0, log.Local.CreateMissing(start, first.BaseOffset, first.LastWriteMs));
                 log.Damage.MarkStale(start);
+                log.Transactions.StartEarlier(start);
             }
             log.LogStartOffset = start;
             log.CountTruncation(); // This voids the superblock's log start.
@@ -129,6 +131,9 @@ internal static class LogRepairing
             log.Damage.Replace(repair.Offsets, repair.Remaining);
             log.Damage.KeepOnly(new(log.LogStartOffset, log.LogEndOffset));
             log.Guarded("Rebuilding the producer state of", log.Rebuild);
+            // The remaining losses are judged by the open transactions, which the repaired batches may have begun.
+            if (log.Transactions.LacksBatches && repair.HasTransactions)
+                log.Guarded("Rebuilding the producer state of", log.Transactions.Replay);
             return true;
         }
 

@@ -31,6 +31,7 @@ internal static class LogTruncating
         /// <inheritdoc cref="TruncateTo"/>
         public void ResetTo(Offset offset, long nowMs, bool quarantines = false) => Shorten(log, () =>
         {
+            log.Deleted.FreeNames(offset);
             var old = log.Segments;
             var folder = quarantines ? BeginQuarantine(log, log.LogStartOffset, nowMs) : null;
             if (old.All.Any(segment => segment.HasFiles)) Commit(log, old.UpTo(1), log.LogStartOffset);
@@ -56,6 +57,7 @@ internal static class LogTruncating
             var old = log.Segments;
             var kept = old.UpTo(old.IndexOf(offset) + 1);
             var segment = kept.Active;
+            log.Deleted.FreeNames(segment.BaseOffset);
             var end = segment.Truncate(Offset.Min(offset, segment.EndOffset), log.Epochs, Corrupt, (position, end) =>
             {
                 var folder = quarantines

@@ -73,8 +73,14 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     /// <summary>Like <see cref="FailFlush"/>, but for the names in a folder.</summary>
     public Func<string, bool>? FailDirectoryFlush { get; set; }
 
+    /// <summary>Called with the old path before each rename; <c>true</c> fails it for lack of space.</summary>
+    public Func<string, bool>? FailRename { get; set; }
+
     /// <summary>Gets the path of each file whose write-back is started, and may throw.</summary>
     public Action<string>? BeforeStartFlush { get; set; }
+
+    /// <summary>Gets the folder of each query for free space.</summary>
+    public Action<string>? BeforeSpaceQuery { get; set; }
 
     /// <summary>The free space; a write that grows its file by more is torn and fails.</summary>
     public long FreeBytes { get; set; } = long.MaxValue;
@@ -199,7 +205,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
 
     public void Rename(string from, string to)
     {
-        BeforeChange(from);
+        BeforeRename(from);
         lock (_gate)
         {
             var replaced = FileAt(to);
@@ -211,7 +217,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
 
     public void RenameDirectory(string from, string to)
     {
-        BeforeChange(from);
+        BeforeRename(from);
         lock (_gate)
         {
             _disk.RenameDirectory(from, to);
@@ -257,6 +263,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
 
     public DiskSpace SpaceOf(string directory)
     {
+        BeforeSpaceQuery?.Invoke(directory);
         var space = _disk.SpaceOf(directory);
         return FreeBytes == long.MaxValue ? space : space with { UsableBytes = FreeBytes };
     }
@@ -290,6 +297,12 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     private void ThrowFault(string path)
     {
         if (Fault?.Invoke(path) is { } fault) throw fault;
+    }
+
+    private void BeforeRename(string path)
+    {
+        BeforeChange(path);
+        if (FailRename?.Invoke(path) == true) throw new IOException($"No space left on device : '{path}'", 28);
     }
 
     private void BeforeChange(string path)

@@ -7,7 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Journal.Directories;
 
 /// <summary>Renames and removals of partition directories that have to wait. Windows rejects them while any file in the directory is open,
-/// whether in a backup tool or in one of the broker's own fetch responses. Thread-safe.</summary>
+/// whether in a backup tool or in one of the broker's own fetch responses. They also wait while the disk is full or the
+/// process is out of file handles. Thread-safe.</summary>
 /// <remarks>A partition's changes run in order, and must be safe to retry. They are kept only in memory: to the next process, a deferred
 /// change looks like a crash just before it.</remarks>
 internal sealed class DeferredChanges(ILogger logger)
@@ -20,7 +21,7 @@ internal sealed class DeferredChanges(ILogger logger)
 
     public bool Contains(TopicPartition partition) => _changes.ContainsKey(partition);
 
-    /// <summary>Makes a change now, or defers it if a file is in use.</summary>
+    /// <summary>Makes a change now, or defers it if it has to wait.</summary>
     public void Run(TopicPartition partition, Action change)
     {
         try
@@ -28,7 +29,7 @@ internal sealed class DeferredChanges(ILogger logger)
             Complete(partition);
             change();
         }
-        catch (IOException e) when (LogStorageException.IsInUse(e))
+        catch (IOException e) when (MustWait(e))
         {
             Log.ChangeDeferred(logger, partition.ToString(), e.Message);
             lock (_gate) _changes.GetOrAdd(partition, static _ => new()).Enqueue(change);
@@ -52,7 +53,7 @@ internal sealed class DeferredChanges(ILogger logger)
         }
     }
 
-    /// <summary>Makes all changes whose files are no longer in use.</summary>
+    /// <summary>Makes all changes that no longer have to wait.</summary>
     /// <exception cref="IOException">The last failure for another reason. It does not hold up the other partitions.</exception>
     public void Retry()
     {
@@ -64,7 +65,7 @@ internal sealed class DeferredChanges(ILogger logger)
             {
                 Complete(partition);
             }
-            catch (IOException e) when (LogStorageException.IsInUse(e))
+            catch (IOException e) when (MustWait(e))
             {
                 // The cause was logged when the change was deferred.
             }
@@ -81,4 +82,7 @@ internal sealed class DeferredChanges(ILogger logger)
     {
         lock (_gate) _isClosed = true;
     }
+
+    private static bool MustWait(IOException failure) =>
+        LogStorageException.KindOf(failure) is LogStorageFailure.InUse or LogStorageFailure.DiskFull or LogStorageFailure.OutOfHandles;
 }

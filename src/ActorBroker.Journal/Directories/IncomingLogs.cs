@@ -35,9 +35,10 @@ internal sealed class IncomingLogs(
 
     /// <summary>Closes the log, and completes its copy. The caller must own the log.</summary>
     /// <param name="placement">The copy's <see cref="PartitionEntry.Placement"/>.</param>
+    /// <param name="isNewerCopy">The log's <see cref="PartitionEntry.IsNewerCopy"/>.</param>
     /// <returns>False if too much is missing. The log is still open then.</returns>
     /// <exception cref="LogStorageException">The copy is not complete. The log may be closed, but it is intact.</exception>
-    public bool Complete(LogCopy copy, long placement = 0)
+    public bool Complete(LogCopy copy, long placement = 0, bool isNewerCopy = false)
     {
         var log = copy.Source;
         Run(Copying, () =>
@@ -50,6 +51,7 @@ internal sealed class IncomingLogs(
             {
                 CopyFolder = Path.GetFileName(copy.Folder),
                 Placement = placement,
+                IsNewerCopy = isNewerCopy,
             };
             superblock.Edit(state => state.With(log.Partition, entry));
             superblock.Save();

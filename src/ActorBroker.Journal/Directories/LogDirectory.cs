@@ -173,11 +173,11 @@ internal sealed class LogDirectory : IDisposable
         Release(log.Partition, id => PartitionFolderName.OfDeleted(log.Partition, id), log.TopicId.ToString(), "Moving", log.HasFolder);
 
     /// <summary>
-    /// Renames the folder of a stray partition, which the cluster's metadata does not have. An administrator may look at the
-    /// files, and delete them.
+    /// Renames the folder of a stray partition, which the cluster's metadata does not have. An administrator may look at the files.
     /// </summary>
-    public void RenameStray(TopicPartition partition, string uniqueId) => Change(partition, () =>
-        Release(partition, id => PartitionFolderName.OfStray(partition, id), uniqueId, "Renaming stray partition"));
+    /// <param name="expiresMs">When <see cref="RemoveDeleted"/> removes the folder, or null if only an administrator may.</param>
+    public void RenameStray(TopicPartition partition, string uniqueId, long? expiresMs = null) => Change(partition, () =>
+        Release(partition, id => PartitionFolderName.OfStray(partition, id, expiresMs), uniqueId, "Renaming stray partition"));
 
     /// <summary>Forgets a partition that has neither a folder nor an open log here.</summary>
     public void Forget(TopicPartition partition)
@@ -200,17 +200,17 @@ internal sealed class LogDirectory : IDisposable
         }
     }
 
-    /// <summary>Returns whether the partition's directory is waiting to be renamed or removed, because a file in it was in use.</summary>
+    /// <summary>Returns whether the partition's directory is waiting to be renamed or removed.</summary>
     public bool HasDeferred(TopicPartition partition) => _deferred.Contains(partition);
 
     public bool HasDeferred() => !_deferred.IsEmpty;
 
     /// <summary>Retries the deferred renames and removals.</summary>
-    /// <exception cref="LogStorageException">One failed for a reason other than a file in use.</exception>
+    /// <exception cref="LogStorageException">One failed with an error that isn't transient.</exception>
     public void RetryDeferred() => StorageErrors.Wrap(Renaming, Path, _deferred.Retry);
 
     /// <inheritdoc cref="DeletedFolders.Remove"/>
-    public void RemoveDeleted() => _deleted.Remove();
+    public bool RemoveDeleted(long nowMs = 0) => _deleted.Remove(nowMs);
 
     /// <summary>Finds out whether the disk is full, or has room again. The broker does so every second.</summary>
     /// <exception cref="LogStorageException">The disk has failed.</exception>
@@ -303,9 +303,9 @@ internal sealed class LogDirectory : IDisposable
         var folder = _folders.PathOf(partition);
         StorageErrors.Wrap(doing, folder, () =>
         {
-            if (!mustExist && !_files.DirectoryExists(folder)) return;
-            _files.RenameDirectory(folder, _folders.FreePath(nameOf, uniqueId));
-            _files.FlushDirectory(Path);
+            var exists = mustExist || _files.DirectoryExists(folder);
+            if (exists) _files.RenameDirectory(folder, _folders.FreePath(nameOf, uniqueId));
+            if (exists || HasDeferred(partition)) _files.FlushDirectory(Path); // An earlier attempt may have renamed the folder.
         });
         _folders.Remove(partition);
         _logs.TryRemove(partition, out _);

@@ -6,13 +6,15 @@ namespace ActorBroker.Journal.Directories;
 /// <summary>
 /// Names of partitions' folders: <c>topic-3</c>; <c>topic-3.(id)-delete</c> for a deleted partition, <c>topic-3.(id)-stray</c>
 /// for a stray one, which the cluster's metadata does not have; <c>topic-3.(id)-future</c> for a copy from another data directory.
-/// Each may have a prefix such as <c>1+</c>: see <see cref="PartitionFolders"/>.
+/// Each may have a prefix such as <c>1+</c>: see <see cref="PartitionFolders"/>. A stray folder that expires has that time after its ID:
+/// <c>topic-3.(id)@20270116T093000Z-stray</c>.
 /// </summary>
 internal static class PartitionFolderName
 {
     private const string Deleted = "-delete";
     private const string Stray = "-stray";
     private const string Future = "-future";
+    private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
 
     /// <summary>Topic names never contain this character.</summary>
     private const char PrefixEnd = '+';
@@ -35,7 +37,21 @@ internal static class PartitionFolderName
 
     public static string OfDeleted(TopicPartition partition, string uniqueId) => With(partition, uniqueId, Deleted);
 
-    public static string OfStray(TopicPartition partition, string uniqueId) => With(partition, uniqueId, Stray);
+    public static string OfStray(TopicPartition partition, string uniqueId, long? expiresMs = null)
+    {
+        if (expiresMs is { } ms && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+            uniqueId += '@' + DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString(TimeFormat, CultureInfo.InvariantCulture);
+        return With(partition, uniqueId, Stray);
+    }
+
+    /// <summary>Returns when a stray folder expires, or null for all other names.</summary>
+    public static long? ExpiryOf(string name) =>
+        name.EndsWith(Stray, StringComparison.Ordinal) && TryParseRemoved(name, out _)
+        && DateTimeOffset.TryParseExact(
+            name[(name.LastIndexOf('@') + 1)..^Stray.Length], TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal,
+            out var time)
+            ? time.ToUnixTimeMilliseconds()
+            : null;
 
     /// <summary>Finds the partition of a <c>-delete</c> or <c>-stray</c> folder. A long topic name is returned
     /// shortened, as the folder has it.</summary>

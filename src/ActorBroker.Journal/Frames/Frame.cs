@@ -16,7 +16,7 @@ internal enum FrameKind : byte
     /// <summary>The bytes were already corrupt when they were framed, so the offsets must be repaired.</summary>
     Hole = 1,
 
-    /// <summary>A hole that a repair has left, and whose abort markers are all known.</summary>
+    /// <summary>A hole whose abort markers are all known.</summary>
     CountedHole = 2,
 
     /// <summary>Stands in for corrupt frames. Its only tag is the sum of theirs, which the frames on both sides reveal.</summary>

@@ -28,6 +28,9 @@ internal sealed class BatchWalk : IDisposable
     private UntaggedBatches? _untagged;
     private bool _isInFrame;
 
+    /// <summary>True if the log has a later epoch within the current frame, which may then be from before a truncation.</summary>
+    private bool _mayBeReplaced;
+
     /// <param name="neededBytes">The bytes that the caller expects to read, or null for the whole segment.</param>
     /// <param name="close">Runs when the walk is disposed.</param>
     public BatchWalk(ILogFile file, FrameCursor frames, LeaderEpochs epochs, long? neededBytes = null, Action? close = null)
@@ -140,6 +143,7 @@ internal sealed class BatchWalk : IDisposable
         if (!RecordBatchHeader.TryRead(bytes, out header) || !header.Fits(Frame.End - position)) return false;
         var tag = _untagged is null ? Frame.IndexOf(Frame.TagOf(bytes, position), _tag) : 0;
         if (tag < 0 || header.BaseOffset < NextOffset) return false;
+        if (_mayBeReplaced && header.LeaderEpoch < _epochs.At(header.BaseOffset)) return false;
         IsPayloadChecked = !SkipsPayloads || header.TotalBytes <= SmallBytes || _untagged is not null;
         if (IsPayloadChecked && _chunk.CrcOf(position, header) != header.Crc) return false;
         _tag = tag + 1;
@@ -158,6 +162,7 @@ internal sealed class BatchWalk : IDisposable
         _isInFrame = true;
         _next = Frame.Start;
         _tag = 0;
+        _mayBeReplaced = Frame.Kind == FrameKind.Batches && Frame.Epoch < _epochs.At(Frame.To + -1);
         _untagged = Frame.Kind is FrameKind.Summary or FrameKind.Unknown
             ? new(_chunk, Frame, _epochs, KnownEnds) { UnverifiedEpochs = UnverifiedEpochs }
             : null;

@@ -17,20 +17,21 @@ internal static class EmptyBatches
         LocalRepair.Run(log, needed => For(log, needed), nowMs);
     }
 
-    /// <summary>Returns the batches that replace lost offsets: new markers for the <see cref="LostCommits"/>, and empty batches.</summary>
+    /// <summary>Returns the batches that replace lost offsets: new markers for the <see cref="LostMarkers"/>, and empty batches.</summary>
     /// <exception cref="IOException">The disk has failed.</exception>
     public static byte[] For(PartitionLog log, OffsetRange lost)
     {
         List<byte> bytes = [];
         var aborts = log.Segments.All.Where(segment => lost.Overlaps(new(segment.BaseOffset, segment.EndOffset)))
             .SelectMany(segment => segment.Aborts?.Intact() ?? []).Select(abort => abort.Marker).ToHashSet();
-        foreach (var producer in LostCommits.In(log, lost))
+        foreach (var (producer, outcome) in LostMarkers.In(log, lost))
         {
             var at = lost.From;
             while (aborts.Contains(at)) at += 1;
             if (at >= lost.To) break;
             if (at > lost.From) bytes.AddRange(Of(lost with { To = at }, log.Epochs));
-            bytes.AddRange(Marker(ControlRecordType.Commit, producer.ProducerId, producer.ProducerEpoch, at, log.Epochs));
+            if (outcome is ControlRecordType.Abort) Log.OutcomeLost(log.Logger, log.Directory, producer.OpenTransaction.Value, at.Value);
+            bytes.AddRange(Marker(outcome, producer.ProducerId, producer.ProducerEpoch, at, log.Epochs));
             lost = lost with { From = at + 1 };
         }
         if (!lost.IsEmpty) bytes.AddRange(Of(lost, log.Epochs));

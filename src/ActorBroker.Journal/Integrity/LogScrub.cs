@@ -17,6 +17,9 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
 
     private readonly Lock _gate = new();
     private bool _isDisposed;
+
+    /// <summary>The marker and the producer of each aborted transaction that the current segment has recorded.</summary>
+    private HashSet<(Offset, long)> _aborts = [];
     private SegmentWalk? _walk;
     private bool _usesCache;
 
@@ -89,10 +92,18 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
         if (segments.All.FirstOrDefault(each => each.EndOffset > Position) is { } next) Position = Offset.Max(Position, next.BaseOffset);
         _usesCache = HasAppends && Position >= segments.Active.BaseOffset;
         _walk = new SegmentWalk(log, Position, bypassesCache: !_usesCache);
-        if (_walk.Segment.Aborts is not { } aborts || aborts.Count <= aborts.Intact().Count || !_walk.IsCurrent) return _walk;
-        HasFoundWrongIndex = true;
-        log.DistrustAborts(_walk.Segment);
+        var count = _walk.Segment.Aborts?.Count ?? 0;
+        var intact = _walk.Segment.Aborts?.Intact() ?? [];
+        _aborts = [.. intact.Select(abort => (abort.Marker, abort.Transaction.ProducerId))];
+        if (intact.Count < count) DistrustAborts(_walk);
         return _walk;
+    }
+
+    private void DistrustAborts(SegmentWalk walk)
+    {
+        if (!walk.IsCurrent) return;
+        HasFoundWrongIndex = true;
+        log.DistrustAborts(walk.Segment);
     }
 
     private long Step(SegmentWalk walk)
@@ -111,6 +122,10 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
             }
             var header = batches.Header;
             if (header.NextOffset <= Position) continue;
+            // A file from before a truncation has valid entries, but for other markers.
+            if (header.Attributes.IsControl && StagedBatch.Of(header, batches.Bytes).IsAbort
+                && !_aborts.Contains((header.LastOffset, header.ProducerId)))
+                DistrustAborts(walk);
             Position = header.NextOffset;
             if (header.NextOffset <= offsets.To) Digest += HashOf(header.BaseOffset, header.LeaderEpoch, header.Crc);
         }

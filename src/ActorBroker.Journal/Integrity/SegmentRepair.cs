@@ -80,6 +80,9 @@ internal sealed class SegmentRepair : IDisposable
     /// <summary>True if the aborted transactions must be rebuilt from the new segment on.</summary>
     internal bool MayLackAborts { get; private set; }
 
+    /// <summary>True if a filled batch belongs to a transaction.</summary>
+    internal bool HasTransactions { get; private set; }
+
     /// <summary>The files belong to the log, also if installing them has failed.</summary>
     internal bool IsOfLog { get; set; }
 
@@ -194,6 +197,7 @@ internal sealed class SegmentRepair : IDisposable
         if (_log.Epochs.At(header.LastOffset) != header.LeaderEpoch) _epochs.Add(new(header.LeaderEpoch, header.BaseOffset));
         // This log may have copied a transaction after compaction had removed its first records, which it now has.
         MayLackAborts |= header.Attributes.IsTransactional && _log.Config.IsCompacted;
+        HasTransactions |= header.Attributes.IsTransactional;
         FilledBytes += batch.Bytes.Length;
         Need(needed with { From = header.NextOffset });
         if (Needed is null || !Source.IsPlaceholder || FilledBytes < _log.Config.SegmentBytes) return true;

@@ -44,6 +44,10 @@ internal static class OldCheckpointText
         return entries.DistinctBy(entry => entry.Key).ToDictionary();
     }
 
+    /// <summary>Returns whether a file of offsets has a checksum, which <see cref="ReadOffsets"/> verifies.</summary>
+    public static bool HasChecksum(ILogFileSystem files, string path) =>
+        Read(files, path) is [.., [var topic, ..]] && topic == Checksum.Topic;
+
     public static void WriteOffsets(ILogFileSystem files, string path, IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets)
     {
         var entries = offsets.ToList();

@@ -43,6 +43,9 @@ internal sealed record OldDirectoryFiles
     /// torn.</summary>
     public bool IsSameBoot { get; private init; }
 
+    /// <summary>True if a checksum covers the log starts in <see cref="Offsets"/>.</summary>
+    public bool AreStartsVerified { get; private init; }
+
     public required IReadOnlyDictionary<TopicPartition, OldOffsets> Offsets { get; init; }
 
     public required IReadOnlySet<TopicPartition> NewerCopies { get; init; }
@@ -68,6 +71,7 @@ internal sealed record OldDirectoryFiles
                 : null,
             ClosedInEpoch = files.FileExists(PathOf(CleanShutdown)) ? EpochIn(BytesOf(files, PathOf(CleanShutdown))) : null,
             IsSameBoot = files.BootId == TextOf(files, PathOf(BootId)),
+            AreStartsVerified = OldCheckpointText.HasChecksum(files, PathOf(LogStarts)),
             Offsets = new[] { flushed, committed, starts, cleaned, removed }.SelectMany(file => file.Keys).Distinct().ToDictionary(
                 partition => partition,
                 partition => new OldOffsets(

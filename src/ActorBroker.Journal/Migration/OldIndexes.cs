@@ -17,6 +17,9 @@ internal sealed class OldIndexes(ILogFileSystem files, string folder, Offset bas
     /// <summary>A batch's last offset relative to the segment's base, and its position.</summary>
     private const int OffsetEntryBytes = 2 * sizeof(int);
 
+    /// <summary>A timestamp, and a batch's last offset relative to the segment's base.</summary>
+    private const int TimeEntryBytes = sizeof(long) + sizeof(int);
+
     /// <summary>Version 0, and the fields of <see cref="AbortedTransaction"/>.</summary>
     private const int AbortEntryBytes = sizeof(short) + (4 * sizeof(long));
 
@@ -34,6 +37,11 @@ internal sealed class OldIndexes(ILogFileSystem files, string folder, Offset bas
         return offsets;
     }
 
+    /// <summary>Returns the offset after the batch with the highest timestamp, which usually ends the segment, or none.</summary>
+    public Offset ReadNewestEnd() => BytesOf(files, PathOf(OldPartitionFiles.TimeIndex)) is { Length: >= TimeEntryBytes } bytes
+        ? baseOffset + BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(^sizeof(int))) + 1
+        : Offset.None;
+
     public List<AbortedTransaction> ReadAborts()
     {
         List<AbortedTransaction> aborts = [];
@@ -45,6 +53,11 @@ internal sealed class OldIndexes(ILogFileSystem files, string folder, Offset bas
         }
         return aborts;
     }
+
+    /// <summary>Returns whether the transaction index can't be read, or ends within an entry. A segment without aborts has none.</summary>
+    public bool HasBrokenAborts() =>
+        files.FileExists(PathOf(OldPartitionFiles.TransactionIndex))
+        && BytesOf(files, PathOf(OldPartitionFiles.TransactionIndex)).Length is var bytes && (bytes == 0 || bytes % AbortEntryBytes != 0);
 
     public void WriteAborts(IReadOnlyList<AbortedTransaction> aborts)
     {

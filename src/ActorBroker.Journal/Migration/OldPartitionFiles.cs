@@ -18,6 +18,9 @@ internal static class OldPartitionFiles
     public const string TransactionIndex = ".txnindex";
     public const string Snapshot = ".snapshot";
 
+    /// <summary>An empty file, which says that the transaction indexes are wrong from the segment with this offset on.</summary>
+    public const string Reindexing = ".reindexing";
+
     private const string Forwarded = "forwarded";
     private const string Metadata = "partition.metadata";
     public const string FlushedOffset = "flushed-offset";
@@ -27,7 +30,7 @@ internal static class OldPartitionFiles
 
     /// <summary>Returns whether only an earlier release writes a file of this name.</summary>
     public static bool IsOld(string name) => SegmentName.TryParse(name, out _, out var suffix)
-        ? suffix is OffsetIndex or TimeIndex or TransactionIndex or Snapshot or ".reindexing"
+        ? suffix is OffsetIndex or TimeIndex or TransactionIndex or Snapshot or Reindexing
         : name is Forwarded or FlushedOffset || Array.Exists(
             [Metadata, OldEpochFile.Name, CompleteMark], start => name.StartsWith(start, StringComparison.Ordinal));
 

@@ -1,5 +1,4 @@
 using ActorBroker.Journal.Directories;
-using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Format;
 using ActorBroker.Journal.Producers;
@@ -57,9 +56,16 @@ internal sealed class PartitionUpgrade(LogPlace place, ILogger logger)
         if (first is { } start && ProducerSnapshot.Read(place, start) is { } entries) producers.Load(entries);
         var segments = new SegmentUpgrade(place, epochs, producers, Offset.Max(flushed, old.HighWatermark), logger)
         {
-            // After a crash, the file may lack the last epochs.
-            UnverifiedEpochs = isClean ? OldEpochFile.ReadUnverified(_files, _folder) : LeaderEpochs.Empty,
+            IsClean = isClean,
+            // Every release wrote an epoch before its first batch, and flushed the two together.
+            UnverifiedEpochs = OldEpochFile.ReadUnverified(_files, _folder),
+            Bases = [.. names.Keys.Select(name => SegmentName.TryParse(name, out var offset, out _) ? offset : Offset.None).Distinct()],
+            UnindexedFrom = OldPartitionFiles.OffsetsOf(_files, _folder, OldPartitionFiles.Reindexing) is [var from, ..] ? from : null,
         };
+        // A clean stop has updated the checkpoint, so only an older copy of the folder has a lower start.
+        var isConfirmed = isClean && directory.AreStartsVerified;
+        var logStart = Offset.Max(StartOf(old.LogStart, savedStart, first), isConfirmed ? old.LogStart : Offset.Zero);
+        if (first is { } firstBase && logStart < firstBase) segments.MarkStale(firstBase);
         for (var i = 0; i < bases.Count; i++)
             segments.Run(bases[i], i + 1 < bases.Count ? bases[i + 1] : null, names[SegmentName.Of(bases[i], SegmentName.Log)].LastWriteMs);
         ConvertForwardingProgress();
@@ -67,8 +73,7 @@ internal sealed class PartitionUpgrade(LogPlace place, ILogger logger)
         {
             TopicId = place.TopicId,
             Checkpoint = new(
-                Truncations: 0, isClean ? Offset.Max(flushed, segments.End) : flushed, old.HighWatermark,
-                StartOf(old.LogStart, savedStart, first), old.RemovedBelow),
+                Truncations: 0, isClean ? Offset.Max(flushed, segments.End) : flushed, old.HighWatermark, logStart, old.RemovedBelow),
             // An older copy of the folder is less compacted than the directory's checkpoint says.
             CleanedUpTo = Offset.Max(flushed, old.CleanedUpTo) > segments.End ? Offset.Zero : old.CleanedUpTo,
             StaleFrom = segments.StaleFrom,
@@ -77,8 +82,8 @@ internal sealed class PartitionUpgrade(LogPlace place, ILogger logger)
         };
     }
 
-    /// <summary>A log start deletes records on all replicas, so no single file or its absence may raise it. Earlier releases saved it with
-    /// the epochs before they checkpointed it or deleted a segment.</summary>
+    /// <summary>A log start deletes records on all replicas, so no unverified file or its absence may raise it. Earlier releases saved it
+    /// with the epochs before they checkpointed it or deleted a segment.</summary>
     /// <param name="first">The base offset of the first segment, if there is one.</param>
     private static Offset StartOf(Offset checkpointed, Offset? saved, Offset? first)
     {

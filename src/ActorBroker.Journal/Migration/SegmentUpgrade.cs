@@ -1,4 +1,5 @@
 using ActorBroker.Journal.Epochs;
+using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Producers;
@@ -25,6 +26,15 @@ internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, Produc
     /// <inheritdoc cref="BatchWalk.UnverifiedEpochs"/>
     public required LeaderEpochs UnverifiedEpochs { get; init; }
 
+    /// <summary>The offsets in the names of the folder's files. They also show where a missing segment began.</summary>
+    public required IReadOnlyList<Offset> Bases { get; init; }
+
+    /// <summary>An offset in the first segment whose transaction index is known to be wrong, or null.</summary>
+    public required Offset? UnindexedFrom { get; init; }
+
+    /// <summary>True after a clean stop. The log then ends at its known end, and no write was torn.</summary>
+    public required bool IsClean { get; init; }
+
     /// <summary>The offset after the last frame.</summary>
     public Offset End { get; private set; } = Offset.None;
 
@@ -39,55 +49,76 @@ internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, Produc
         var file = segment.Acquire();
         try
         {
-            using var walk = BatchWalk.Unframed(file, segment.Frames.View.Last, nextBase, Epochs, [knownEnd], UnverifiedEpochs);
-            Frame(segment, walk, nextBase, writtenMs);
+            Frame(segment, file, nextBase, writtenMs);
         }
         finally
         {
             segment.Release();
         }
         End = segment.EndOffset;
-        if (End < nextBase) MarkStale(segment);
+        if (End < nextBase) MarkStale(baseOffset);
         segment.WriteOut();
         if (segment.SizeBytes > 0) SmallFiles.Flush(place.Files, segment.Frames.Shared.Path);
         if (segment.Aborts is { } aborts) SmallFiles.Flush(place.Files, aborts.Entries.Shared.Path);
     }
 
-    private void Frame(LogSegment segment, BatchWalk walk, Offset? nextBase, long writtenMs)
+    /// <summary>Notes that batches are corrupt or missing, in the segment with this base offset or just before it.</summary>
+    public void MarkStale(Offset baseOffset)
+    {
+        if (StaleFrom.IsNone) StaleFrom = baseOffset;
+    }
+
+    private void Frame(LogSegment segment, ILogFile file, Offset? nextBase, long writtenMs)
     {
         var indexes = new OldIndexes(place.Files, place.Directory, segment.BaseOffset);
         var indexed = indexes.ReadOffsets();
-        var recorded = new Lazy<ILookup<Offset, AbortedTransaction>>(() => indexes.ReadAborts().ToLookup(abort => abort.LastOffset));
+        var isIndexed = UnindexedFrom is null || nextBase <= UnindexedFrom;
+        var recorded = new Lazy<ILookup<Offset, AbortedTransaction>>(
+            () => (isIndexed ? indexes.ReadAborts() : []).ToLookup(abort => abort.LastOffset));
+        Offset[] knownEnds = [knownEnd, indexes.ReadNewestEnd(), .. Bases];
+        using var walk = BatchWalk.Unframed(file, segment.Frames.View.Last, nextBase, Epochs, knownEnds, UnverifiedEpochs);
         var framed = (Position: 0L, Offset: segment.BaseOffset);
         var isContradicted = false;
         // A bad sector may be readable next time, so recovery gets the rest of the segment.
         while (walk.MoveNext() && !walk.HasUnreadableBlocks)
         {
             var batch = walk.Header;
-            // Between two gaps of a compacted log, only the index can show that an offset is wrong.
-            isContradicted = batch.BaseOffset != framed.Offset
-                && indexed.GetValueOrDefault(walk.Position, batch.LastOffset) != batch.LastOffset;
+            // Between two gaps of a compacted log, only the index can show that an offset is wrong. An entry that doesn't fit
+            // between the neighboring batches is itself corrupt.
+            isContradicted = batch.BaseOffset != framed.Offset && indexed.TryGetValue(walk.Position, out var last)
+                && last != batch.LastOffset && last + -batch.LastOffsetDelta >= framed.Offset && !(last >= BaseOffsetAt(walk.EndPosition));
             if (isContradicted) continue;
             if (walk.Position > framed.Position) AddHole(walk.Position, batch.BaseOffset);
             Add(segment, walk, recorded, writtenMs);
             framed = (walk.EndPosition, batch.NextOffset);
         }
-        if (walk.HasUnreadableBlocks) MarkStale(segment);
-        else if (walk.Position > framed.Position && (nextBase > framed.Offset || isContradicted))
+        if (walk.HasUnreadableBlocks) MarkStale(segment.BaseOffset);
+        else if (walk.Position > framed.Position && ((nextBase ?? (IsClean ? knownEnd : null)) > framed.Offset || isContradicted))
             AddHole(walk.Position, nextBase ?? Offset.Max(knownEnd, framed.Offset + 1));
         segment.Frames.Publish();
+
+        Offset? BaseOffsetAt(long position)
+        {
+            using var chunk = new ChunkReader(file, position + RecordBatchHeader.SizeBytes);
+            return RecordBatchHeader.TryRead(chunk.At(position, RecordBatchHeader.SizeBytes), out var next) ? next.BaseOffset : nextBase;
+        }
 
         void AddHole(long end, Offset to)
         {
             var hole = new OffsetRange(framed.Offset, to);
-            var aborts = indexes.ReadAborts().Where(abort => abort.HasRecords && hole.Contains(abort.LastOffset))
+            var aborts = indexes.ReadAborts()
+                .Where(abort => abort.HasRecords && hole.Contains(abort.LastOffset) && (isIndexed || IsOpen(abort)))
                 .OrderBy(abort => abort.LastOffset.Value)
                 .Select(abort => new Abort(abort, _producerEpochs.GetValueOrDefault(abort.ProducerId)));
-            segment.AddHole(end - framed.Position, to, [.. aborts]);
-            MarkStale(segment);
+            segment.AddHole(end - framed.Position, to, [.. aborts], hasAllAborts: isIndexed && !indexes.HasBrokenAborts());
+            MarkStale(segment.BaseOffset);
             if (!hole.IsEmpty) Log.Corrupt(logger, segment.Path, hole);
         }
     }
+
+    /// <summary>Returns whether the batches so far confirm where a transaction began.</summary>
+    private bool IsOpen(AbortedTransaction abort) => StaleFrom.IsNone
+        && producers.ToSnapshot().Any(entry => entry.ProducerId == abort.ProducerId && entry.OpenTransaction == abort.FirstOffset);
 
     /// <param name="recorded">The old index by its markers. After a hole, only it knows where an aborted transaction began.</param>
     private void Add(LogSegment segment, BatchWalk walk, Lazy<ILookup<Offset, AbortedTransaction>> recorded, long writtenMs)
@@ -102,10 +133,5 @@ internal sealed class SegmentUpgrade(LogPlace place, LeaderEpochs epochs, Produc
         segment.Add(batch, abort, writtenMs);
         if (header.Attributes.IsTransactional) _producerEpochs[header.ProducerId] = header.ProducerEpoch;
         if (header.LeaderEpoch > Epochs.Latest) Epochs = Epochs.Assign(header.LeaderEpoch, header.BaseOffset);
-    }
-
-    private void MarkStale(LogSegment segment)
-    {
-        if (StaleFrom.IsNone) StaleFrom = segment.BaseOffset;
     }
 }

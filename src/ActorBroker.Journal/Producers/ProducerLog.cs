@@ -21,6 +21,9 @@ internal sealed class ProducerLog(PartitionLog log, ProducerSnapshots snapshots)
 
     public bool IsStale => log.Damage.IsStale;
 
+    /// <summary>True if the states have never seen some batches of the log. Batches that became corrupt later don't count.</summary>
+    public bool LacksBatches { get; private set; }
+
     /// <summary>The offset at which the oldest open transaction begins, or none. Any thread may read it.</summary>
     public Offset FirstOpenTransaction => new(Volatile.Read(ref _firstOpenTransaction));
 
@@ -40,8 +43,29 @@ internal sealed class ProducerLog(PartitionLog log, ProducerSnapshots snapshots)
     public void Replay()
     {
         _atEnd = null;
-        ProducerReplay.Run(log, snapshots, log.LogEndOffset, States);
+        LacksBatches = !ProducerReplay.Run(log, snapshots, log.LogEndOffset, States);
         Publish();
+    }
+
+    /// <summary>Prepares for the return of the records from an offset on. The snapshots may lack their transactions, so only the producers
+    /// that ended before them are kept.</summary>
+    public void StartEarlier(Offset start)
+    {
+        LacksBatches = true;
+        List<ProducerSnapshotEntry> older =
+        [
+            .. States.ToSnapshot().GroupBy(entry => entry.ProducerId)
+                .Where(batches => batches.All(entry => entry.LastOffset < start && entry.OpenTransaction.IsNone))
+                .SelectMany(batches => batches),
+        ];
+        snapshots.DeleteAbove(Offset.None);
+        log.Files.FlushDirectory(log.Directory);
+        if (older.Count == 0) return;
+        log.UnlessDiskIsFull(() =>
+        {
+            snapshots.Write(start, older);
+            snapshots.Persist(start);
+        });
     }
 
     /// <summary>Removes the staged batches from the states, after a failed write.</summary>
@@ -67,9 +91,9 @@ internal sealed class ProducerLog(PartitionLog log, ProducerSnapshots snapshots)
         return log.Damage.CanReplay;
     }
 
-    /// <summary>An intact entry was written with all markers at hand, so it takes precedence. The exception is a compacted log, to which a
-    /// repair may have returned earlier records of the transaction.</summary>
-    private void Rewrite(LogSegment segment, List<Abort> replayed)
+    /// <summary>An intact entry was written with all markers at hand, so it takes precedence, unless a repair has returned earlier
+    /// records of the transaction. In a log without compaction, a gap after those records may instead have had their own marker.</summary>
+    private void Rewrite(LogSegment segment, List<ReplayedAbort> replayed)
     {
         if (segment.Aborts is not { } file) return;
         var intact = file.Intact().DistinctBy(abort => abort.Marker).ToDictionary(abort => abort.Marker);
@@ -78,11 +102,14 @@ internal sealed class ProducerLog(PartitionLog log, ProducerSnapshots snapshots)
         file.Entries.Truncate(0);
         // The frames also count the markers that are corrupt and deleted.
         for (var i = replayed.Count; i < count; i++) file.Append(new(new(-1, segment.BaseOffset, segment.BaseOffset, Offset.Zero), -1));
-        foreach (var abort in replayed)
+        foreach (var (abort, gapEnd) in replayed)
         {
-            var isKnown = intact.TryGetValue(abort.Marker, out var known)
-                && (!log.Config.IsCompacted || known.Transaction.FirstOffset <= abort.Transaction.FirstOffset);
-            file.Append(isKnown ? known : abort);
+            var (producer, first, _, stable) = abort.Transaction;
+            var isKnown = intact.TryGetValue(abort.Marker, out var entry) && entry.Transaction.ProducerId == producer
+                && (entry.Transaction.FirstOffset <= first || (!log.Config.IsCompacted && first < gapEnd));
+            // Readers stop at the last stable offset, and the returned records may have begun another transaction.
+            var known = entry.Transaction with { LastStableOffset = Offset.Min(entry.Transaction.LastStableOffset, stable) };
+            file.Append(isKnown ? entry with { Transaction = known } : abort);
         }
         log.UnlessDiskIsFull(() => file.Entries.WriteOut());
     }

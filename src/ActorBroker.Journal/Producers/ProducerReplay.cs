@@ -20,15 +20,25 @@ internal sealed class ProducerReplay(PartitionLog log, ProducerStates into, Offs
     /// <summary>The producers with batches after the last hole below the log start, or null if there is no hole.</summary>
     private HashSet<long>? _sinceHole;
 
+    /// <summary>The end of the last offsets without records, which may have had a marker.</summary>
+    private Offset _gapEnd;
+
     /// <summary>Replays up to the log's end. If it has to skip corrupt batches, it marks the states as stale.</summary>
     /// <param name="atOrBelow">The replay starts with the newest snapshot up to this offset.</param>
     /// <param name="replayed">Receives each segment that was replayed without a gap before its end, and its abort markers.</param>
-    public static void Run(
+    /// <returns>False if it has skipped corrupt batches.</returns>
+    public static bool Run(
         PartitionLog log, ProducerSnapshots snapshots, Offset atOrBelow, ProducerStates into,
-        Action<LogSegment, List<Abort>>? replayed = null)
+        Action<LogSegment, List<ReplayedAbort>>? replayed = null)
     {
         var from = snapshots.LoadNewest(atOrBelow, into);
-        if (from >= log.LogEndOffset) return;
+        // Compaction may have removed the marker of a transaction that is open in an old snapshot.
+        if (from < log.Compaction.RemovedBelow && from < log.LogEndOffset && !into.FirstOpenTransaction.IsNone)
+        {
+            into.Clear();
+            from = Offset.Zero;
+        }
+        if (from >= log.LogEndOffset) return true;
         var replay = new ProducerReplay(log, into, from);
         foreach (var segment in log.Segments.All[log.Segments.IndexOf(from)..])
         {
@@ -37,13 +47,15 @@ internal sealed class ProducerReplay(PartitionLog log, ProducerStates into, Offs
         }
         replay.SkipTo(log.LogEndOffset);
         if (replay._sinceHole is { } current) into.KeepOnly(current);
-        if (log.Damage.FirstFrom(from) is { } skipped && skipped.From < log.LogEndOffset) log.Damage.MarkStale(skipped.From);
+        if (log.Damage.FirstFrom(from) is not { } skipped || skipped.From >= log.LogEndOffset) return true;
+        log.Damage.MarkStale(skipped.From);
+        return false;
     }
 
-    private List<Abort> Run(LogSegment segment)
+    private List<ReplayedAbort> Run(LogSegment segment)
     {
         SkipTo(segment.BaseOffset);
-        List<Abort> aborts = [];
+        List<ReplayedAbort> aborts = [];
         using var walk = new SegmentWalk(log, segment, FrameKey.Of(_next));
         walk.Batches.SkipsPayloads = segment.SizeBytes > MaxVerifiedBytes;
         while (walk.MoveNext())
@@ -55,7 +67,7 @@ internal sealed class ProducerReplay(PartitionLog log, ProducerStates into, Offs
             _sinceHole?.Add(batch.ProducerId);
             var marker = batch.Attributes.IsControl ? ControlRecord.Of(walk.Batches.Bytes) : null;
             var aborted = into.Update(batch, Math.Max(walk.Batches.Frame.WrittenMs, batch.MaxTimestampMs), marker);
-            if (marker is { Type: ControlRecordType.Abort } && batch.HasProducerId) aborts.Add(Abort.Of(batch, aborted));
+            if (marker is { Type: ControlRecordType.Abort } && batch.HasProducerId) aborts.Add(new(Abort.Of(batch, aborted), _gapEnd));
             _next = batch.NextOffset;
         }
         return aborts;
@@ -65,6 +77,9 @@ internal sealed class ProducerReplay(PartitionLog log, ProducerStates into, Offs
     {
         if (offset <= _next) return;
         if (_next < log.LogStartOffset) (_sinceHole ??= []).Clear();
-        _next = offset;
+        _next = _gapEnd = offset;
     }
 }
+
+/// <param name="GapEnd">The end of the last offsets without records before the marker.</param>
+internal readonly record struct ReplayedAbort(Abort Abort, Offset GapEnd);

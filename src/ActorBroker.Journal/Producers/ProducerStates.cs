@@ -33,8 +33,11 @@ internal sealed class ProducerStates
             && !known.OpenTransaction.IsNone;
 
     /// <summary>Returns whether the log has records of an unfinished transaction of this producer, in any epoch.</summary>
-    public bool HasOpenTransaction(long producerId) =>
-        _producers is not null && _producers.TryGetValue(producerId, out var known) && !known.OpenTransaction.IsNone;
+    public bool HasOpenTransaction(long producerId) => !OpenTransactionOf(producerId).IsNone;
+
+    /// <summary>Returns the offset at which the producer's unfinished transaction begins, or none.</summary>
+    public Offset OpenTransactionOf(long producerId) =>
+        _producers is not null && _producers.TryGetValue(producerId, out var known) ? known.OpenTransaction : Offset.None;
 
     /// <summary>Checks a marker, which ends the producer's transaction. A repeated marker is appended twice, without harm.</summary>
     public ErrorCode Check(in RecordBatchHeader marker, int coordinatorEpoch) =>

@@ -169,6 +169,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             ReadEpochs(segment);
             if (logBytes > segment.SizeBytes) FrameRest(segment, nextBase);
             segment.Resume();
+            if (segment.Id.Serial > 0 && nextBase is not null) ReadCopiedEpochs(segment);
             // A follower of a compacted log leaves a larger gap between two segments, because its frames could not span it.
             if (nextBase is { } next && next - segment.EndOffset <= LogSegment.MaxMissingOffsets)
                 InsertMissing(index + 1, new(segment.EndOffset, next));
@@ -205,6 +206,16 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         using var walk = segment.Walk(FrameKey.OfPosition(summary.Start), _epochs);
         while (walk.MoveNext() && walk.Position < summary.End)
             if (walk.Header.LeaderEpoch > _epochs.Latest) _epochs = _epochs.Assign(walk.Header.LeaderEpoch, walk.Header.BaseOffset);
+    }
+
+    /// <summary>A repair may have copied batches of epochs that the log didn't know. The manifest gets them with the segment.</summary>
+    private void ReadCopiedEpochs(LogSegment segment)
+    {
+        using var walk = segment.Walk(FrameKey.Start, _epochs);
+        walk.SkipsPayloads = true;
+        while (walk.MoveNext())
+            if (_epochs.At(walk.Header.LastOffset) < walk.Header.LeaderEpoch)
+                _epochs = _epochs.Including(new(walk.Header.LeaderEpoch, walk.Header.BaseOffset));
     }
 
     /// <summary>Frames the batches after a segment's last frame. Corrupt bytes between them become holes.</summary>

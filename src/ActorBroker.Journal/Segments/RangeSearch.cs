@@ -58,7 +58,8 @@ internal readonly struct RangeSearch(
             var lengthBytes = batches.EndPosition - (found.IsEmpty ? batches.Position : found.Position);
             if (header.LastOffset >= upTo || (lengthBytes > maxBytes && !(found.IsEmpty && minOneBatch))) break;
             var written = new VerifiedBytes(segment, segment.WrittenFrom, long.MaxValue, batches.Frame.WrittenMs);
-            var isNew = Covers(written, segment, batches, freshAtMs);
+            // A frame has only the time of its last batch.
+            var isNew = batches.EndPosition == batches.Frame.End && Covers(written, segment, batches, freshAtMs);
             var isFresh = isNew || Covers(verified, segment, batches, freshAtMs);
             if (header.LastOffset >= bound || (!isFresh && !batches.HasIntactPayload()))
             {

@@ -1,3 +1,4 @@
+using ActorBroker.Coordinators;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Groups;
@@ -78,6 +79,21 @@ public class GroupActorTests() : TestKit(
         coordinator.Tell(late);
         coordinator.Resume();
         Assert.Equal((1, 2), ((await early.Answer.WaitAsync(MaxWait)).Value, (await late.Answer.WaitAsync(MaxWait)).Value));
+    }
+
+    /// <summary>The log may end with the deletion of a group that the next leader still has.</summary>
+    [Fact]
+    public async Task Retention_learns_what_is_consumed_only_from_a_committed_log()
+    {
+        var coordinator = CreateTestProbe().ChildActorOf(OffsetsCoordinator.Props(new(Epoch.Zero, Replica), Environment));
+        await ExpectMsgAsync<ReadRequest>(MaxWait);
+        coordinator.Tell(new RecoverySuccess(0));
+
+        coordinator.Tell(new ConsumedMessages.FindConsumed(Check: 1, Partition: 0, []), TestActor);
+        coordinator.Tell(new GroupInput.LogCommitted());
+        coordinator.Tell(new ConsumedMessages.FindConsumed(Check: 2, Partition: 0, []), TestActor);
+
+        Assert.Equal(2, (await ExpectMsgAsync<ConsumedMessages.ConsumedFound>(MaxWait)).Check);
     }
 
     [Fact]

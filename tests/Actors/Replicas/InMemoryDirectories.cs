@@ -24,6 +24,11 @@ internal sealed class InMemoryDirectories : IDataDirectories
     /// <summary>The opened logs, oldest first.</summary>
     public ConcurrentQueue<PartitionLog> Opened { get; } = [];
 
+    /// <summary>The data directory that all partitions are said to be in.</summary>
+    public string Directory { get; set; } = "";
+
+    public string DirectoryOf(TopicPartition partition) => Directory;
+
     public PartitionLog Open(TopicPartition partition, TopicId topic, LogConfig config)
     {
         MayOpen.Wait();

@@ -132,6 +132,25 @@ public sealed class LeaderAppendsTests : TestKit
     }
 
     [Fact]
+    public void A_commit_waits_while_corruption_may_hide_that_a_transaction_from_before_a_loss_has_ended()
+    {
+        var log = _disk.PartitionLog!;
+        using var old = new RecordBatchBuilder(new() { ProducerId = 1, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true });
+        old.Append(0, default, "a"u8.ToArray());
+        var batch = old.Build();
+        RecordBatchHeader.TryRead(batch, out var header);
+        log.Append(batch, header, Epoch.Zero, nowMs: 0);
+        log.Damage.MarkStale(Offset.Zero);
+        var marker = new ControlRecord(ControlRecordType.Commit, CoordinatorEpoch: 0).ToBatch(0, producerId: 1, producerEpoch: 0);
+        RecordBatchHeader.TryRead(marker, out header);
+        var commit = new TestAppend { Batch = marker, Header = header, Acks = -1 };
+
+        Lead(lossEpoch: new(1)).Add(commit);
+
+        Assert.Equal((ErrorCode.KafkaStorageError, Offset.Zero), (commit.Error, log.Producers.FirstOpenTransaction));
+    }
+
+    [Fact]
     public void A_log_that_is_lent_when_the_actor_ends_is_released_by_the_background_work()
     {
         using var mayEnd = new ManualResetEventSlim();
@@ -182,12 +201,15 @@ public sealed class LeaderAppendsTests : TestKit
         while (_leader!.TryTakeEffect(out var effect)) appends.Answer(effect.Request, effect.Error);
     }
 
-    private LeaderAppends Lead()
+    private LeaderAppends Lead(Epoch? lossEpoch = null)
     {
         var opened = new OfflineState(Self, Offset.Zero, Offset.Zero, Offset.Zero);
         _leader = (LeaderState)opened.ChangeRole(PartitionImage.New(0, [Self]), Offset.Zero, minInSync: 1, TimeSpan.Zero);
         var conditions = new ConditionalAppends(_replica, _disk, new KeyLookup(_environment, _replica, _disk));
         var memory = _environment.State[StateKind.Producers].Open();
-        return new LeaderAppends(_environment, TestActor, _leader, _disk, new RejectedBatches(), conditions, memory);
+        return new LeaderAppends(_environment, TestActor, _leader, _disk, new RejectedBatches(), conditions, memory)
+        {
+            LossEpoch = lossEpoch ?? Epoch.None,
+        };
     }
 }

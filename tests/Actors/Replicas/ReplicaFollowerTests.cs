@@ -5,6 +5,7 @@ using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
 using Akka.Actor;
 
@@ -23,6 +24,8 @@ public sealed class ReplicaFollowerTests : ReplicaTest
     private protected override IActorRef Fetchers => _fetcher ??= System.ActorOf(Props.Create(() => new Recorder(_messages.Writer)));
 
     private protected override IActorRef Offline => System.ActorOf(Props.Create(() => new Recorder(_reports.Writer)));
+
+    private protected override IActorRef Repairer => Offline;
 
     [Fact]
     public async Task A_follower_sends_its_leader_and_its_log_end_to_the_fetchers()
@@ -64,6 +67,31 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.Equal(ErrorCode.None, (await Append(replica, TestAppend.Of(1, acks: 1, producerId: 9, sequence: 4))).Error);
     }
 
+    /// <summary>A leader of 0.2.0 checks the base offset only of a response's first batch, and the CRC doesn't cover it.</summary>
+    [Fact]
+    public async Task A_gap_before_the_last_of_several_batches_counts_only_if_the_next_response_begins_with_it()
+    {
+        await FollowAsync(new(5));
+        var processed = await Fetch(5, 0, [.. Batch(0, 5, records: 3), .. Batch(67, 5, records: 1)]);
+        Assert.Equal((true, new Offset(3)), (processed.Succeeded, processed.LogEnd));
+
+        processed = await Fetch(5, 3, [.. Batch(3, 5, records: 1), .. Batch(10, 5, records: 1), .. Batch(20, 5, records: 1)]);
+        Assert.Equal(new Offset(11), processed.LogEnd);
+        Assert.Equal(new Offset(21), (await Fetch(5, 11, Batch(20, 5, records: 1))).LogEnd);
+    }
+
+    [Fact]
+    public async Task A_follower_that_has_moved_uses_the_fetcher_of_its_new_data_directory()
+    {
+        await FollowAsync(new(5));
+        await Fetch(5, 0, Batch(0, 5, records: 3));
+
+        Replica0.Tell(new Replica.SwitchLog(new MoveInPlace(Logs, "other")), ActorRefs.Nobody);
+
+        var follow = await Received<ReplicaFetchers.Follow>();
+        Assert.Equal(("other", new Offset(3)), (follow.Directory, follow.Position.FetchOffset));
+    }
+
     [Fact]
     public async Task Records_that_are_damaged_or_do_not_continue_the_log_are_refused()
     {
@@ -74,6 +102,7 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.False((await Fetch(5, 0, Batch(0, 5, records: 3)[..^1])).Succeeded);
         Assert.False((await Fetch(4, 0, Batch(0, 4, records: 3))).Succeeded); // From another leader epoch.
         Assert.False((await Fetch(5, 2, Batch(2, 5, records: 3))).Succeeded); // Not at the log end.
+        Assert.False((await Fetch(5, 0, Batch(0, 6, records: 3))).Succeeded); // The leader has replaced the bytes before sending them.
         Assert.True((await Fetch(5, 0, Batch(0, 5, records: 3))).Succeeded);
     }
 
@@ -181,18 +210,28 @@ public sealed class ReplicaFollowerTests : ReplicaTest
     public async Task A_follower_does_not_keep_a_transaction_open_whose_marker_the_leader_has_deleted()
     {
         await FollowAsync(new(9));
-        var transactional = new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true };
-        using var builder = new RecordBatchBuilder(transactional);
-        for (var i = 0; i < 2; i++) builder.Append(1_000, default, "value"u8.ToArray());
-        var open = builder.Build();
-        RecordBatchPatch.AssignOffset(open, Offset.Zero, new(1));
-        await Fetch(9, 0, [.. open, .. Batch(2, 1, records: 2), .. Batch(4, 1, records: 2)], highWatermark: 2);
+        await Fetch(9, 0, [.. OpenTransaction(), .. Batch(2, 1, records: 2), .. Batch(4, 1, records: 2)], highWatermark: 2);
         Assert.Equal(Offset.Zero, Logs.Opened.First().FirstOpenTransaction);
 
         await Fetch(9, 6, [], outcome: FetchOutcome.Truncate, diverging: new(new(1), new(4)), logStart: 4);
         var processed = await Fetch(9, 4, [], highWatermark: 4, logStart: 4);
         Assert.Equal((true, new Offset(4)), (processed.Succeeded, processed.LogEnd));
         Assert.Equal(Offset.None, Logs.Opened.First().FirstOpenTransaction);
+    }
+
+    /// <summary>An unclean election has chosen a leader that never saw epoch 5.</summary>
+    [Fact]
+    public async Task A_drained_follower_accepts_records_of_a_lower_epoch()
+    {
+        await FollowAsync(new(5));
+        await Fetch(5, 0, Batch(0, 5, records: 3), highWatermark: 3);
+        await Fetch(5, 3, [], highWatermark: 3, logStart: 3);
+        await FollowAsync(new(7));
+        _lastEpoch = Epoch.None;
+
+        var processed = await Fetch(7, 3, Batch(3, 3, records: 1), logStart: 3);
+
+        Assert.Equal((true, new Offset(4)), (processed.Succeeded, processed.LogEnd));
     }
 
     /// <summary>The follower's log ends where the leader's starts, so the leader can't compare them.</summary>
@@ -256,6 +295,83 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.Equal(new Offset(3), recovered.LogEndOffset);
     }
 
+    [Fact]
+    public async Task A_diverged_follower_keeps_its_records_when_the_leaders_start_passes_them()
+    {
+        await FollowAsync(new(9));
+        for (var from = 0; from < 6; from += 2) await Fetch(9, from, Batch(from, 1, records: 2), highWatermark: from + 2);
+        Assert.False((await Fetch(9, 6, [], outcome: FetchOutcome.Truncate, diverging: new(new(1), new(4)))).Succeeded);
+
+        var processed = await Fetch(9, 6, [], highWatermark: 8, outcome: FetchOutcome.OutOfRange, logStart: 8);
+
+        Assert.Equal((false, new Offset(6)), (processed.Succeeded, processed.LogEnd));
+    }
+
+    [Fact]
+    public async Task An_accepted_divergence_before_the_leaders_start_leaves_no_transaction_open()
+    {
+        await FollowAsync(new(9));
+        await Fetch(9, 0, [.. OpenTransaction(), .. Batch(2, 1, records: 2), .. Batch(4, 1, records: 2)], highWatermark: 6);
+        var assign = Assignment(epoch: new(9), replicas: [One, Two], leader: Two);
+        var health = PartitionHealth.Healthy with { Faults = [new(One, ReplicaFaultKind.Diverged, new(2), new(6), IsAccepted: true)] };
+        await AssignAsync(assign with { Image = assign.Image with { Health = health } });
+
+        await Fetch(9, 6, [], outcome: FetchOutcome.Truncate, diverging: new(new(1), new(4)), logStart: 4);
+        await Fetch(9, 4, [], highWatermark: 4, logStart: 4);
+
+        Assert.Equal(Offset.None, Logs.Opened.First().FirstOpenTransaction);
+    }
+
+    /// <summary>A copied batch of a later epoch would make the records before it pass the leader's comparison of the epochs.</summary>
+    [Fact]
+    public async Task The_repair_of_a_tail_that_may_diverge_waits()
+    {
+        var first = Batch(0, 2, records: 2);
+        WriteLog([.. first, .. Batch(2, 2, records: 2)], flippedBit: 8 * (first.Length + LastByteOfEpoch));
+        await FollowAsync(new(9), isInSync: false);
+
+        await FollowAsync(new(10), isInSync: true);
+
+        Assert.Equal(new Epoch(10), (await Received<RepairRequest>(_reports)).Partition.LeaderEpoch);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_repair_that_began_earlier_continues_in_such_a_tail_only_when_the_follower_is_in_sync(bool isInSync)
+    {
+        var first = Batch(0, 2, records: 2);
+        WriteLog([.. first, .. Batch(2, 2, records: 2)], flippedBit: 8 * (first.Length + LastByteOfEpoch));
+        await FollowAsync(new(9), isInSync: isInSync);
+
+        var done = await Replica0.Ask<Replica.RepairStepDone>(new Replica.RepairStep(Logs.Opened.Last(), () => true), MaxWait);
+
+        Assert.Equal(isInSync, done.Succeeded);
+    }
+
+    [Fact]
+    public async Task A_tail_that_the_leader_has_confirmed_is_repaired_before_the_follower_is_in_sync()
+    {
+        var first = Batch(0, 2, records: 2);
+        WriteLog([.. first, .. Batch(2, 2, records: 2)], flippedBit: 8 * (first.Length + LastByteOfEpoch));
+        await FollowAsync(new(9), isInSync: false);
+
+        await Fetch(9, 4, [], highWatermark: 4);
+
+        Assert.Equal(new Offset(4), (await Received<RepairRequest>(_reports)).Log.HighWatermark);
+    }
+
+    /// <summary>Returns two transactional records at offset 0, in epoch 1.</summary>
+    private static byte[] OpenTransaction()
+    {
+        var transactional = new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true };
+        using var builder = new RecordBatchBuilder(transactional);
+        for (var i = 0; i < 2; i++) builder.Append(1_000, default, "value"u8.ToArray());
+        var batch = builder.Build();
+        RecordBatchPatch.AssignOffset(batch, Offset.Zero, new(1));
+        return batch;
+    }
+
     /// <summary>Writes the replica's log before it is opened, and corrupts it.</summary>
     private void WriteLog(byte[] batches, int flippedBit)
     {
@@ -313,5 +429,17 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         var batch = TestAppend.Of(records, producerId: producerId, sequence: sequence).Batch.ToArray();
         RecordBatchPatch.AssignOffset(batch, new(offset), new(epoch));
         return batch;
+    }
+
+    private sealed class MoveInPlace(InMemoryDirectories logs, string directory) : ILogMove
+    {
+        public PartitionLog Log { get; } = logs.Opened.Single();
+
+        public bool Switch()
+        {
+            Log.Close(clean: true);
+            logs.Directory = directory;
+            return true;
+        }
     }
 }

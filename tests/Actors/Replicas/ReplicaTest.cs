@@ -46,6 +46,8 @@ public abstract class ReplicaTest : IAsyncLifetime
     /// <summary>Receives the replica's reports to the controller.</summary>
     private protected virtual IActorRef Offline => ActorRefs.Nobody;
 
+    private protected virtual IActorRef Repairer => ActorRefs.Nobody;
+
     /// <summary>Receives the leader's ISR proposals.</summary>
     private protected virtual IActorRef AlterPartition => ActorRefs.Nobody;
 
@@ -68,6 +70,7 @@ public abstract class ReplicaTest : IAsyncLifetime
             Fetchers = Fetchers,
             Handles = Handles,
             Offline = Offline,
+            Repairer = Repairer,
         };
         // When it answers, it also receives dead letters.
         await _system.ActorOf(UndeliveredRequests.Props(), "undelivered").Ask<ActorIdentity>(new Identify(null), MaxWait);

@@ -52,6 +52,16 @@ public sealed class PartitionSchedulerTests() : TestKit(TestDispatchers.Config)
         AssertDelivers(log, "kept", epoch: 1);
     }
 
+    /// <summary>A lost tail leaves no trace in the log, and the topic may remember its attempts.</summary>
+    [Fact]
+    public void Each_leader_delivers_in_a_producer_epoch_that_no_earlier_leader_has_used()
+    {
+        var log = FakeReplica.NewLog(Waiting);
+        var due = Due(dueMs: 20, "new"u8);
+        log.Append(due.Batch, due.Header, Epoch.Zero, nowMs: 0);
+        AssertDelivers(log, "new", epoch: 4, leaderEpoch: 4);
+    }
+
     [Fact]
     public async Task A_due_record_waits_for_committed_records_that_are_not_read_yet()
     {
@@ -68,9 +78,21 @@ public sealed class PartitionSchedulerTests() : TestKit(TestDispatchers.Config)
         Assert.Equal(["first", "second"], ValuesOf(await ExpectMsgAsync<AppendRequest>(MaxWait)));
     }
 
-    private void AssertDelivers(PartitionLog log, string value, short epoch)
+    [Fact]
+    public void A_new_leader_of_a_restored_log_leaves_the_producer_epoch_of_the_source()
     {
-        Start(ReplicaOf(log));
+        var log = FakeReplica.NewLog(Waiting);
+        using var attempt = new RecordBatchBuilder();
+        attempt.Append(-1, OptionalBytes.Null, (DeliveryAttempt.None with { Number = 1, Epoch = 7, Sequence = 5 }).ToBytes());
+        Append(log, attempt);
+        var due = Due(dueMs: 20, "new"u8);
+        log.Append(due.Batch, due.Header, Epoch.Zero, nowMs: 0);
+        AssertDelivers(log, "new", epoch: 8, leaderEpoch: 1);
+    }
+
+    private void AssertDelivers(PartitionLog log, string value, short epoch, int leaderEpoch = 0)
+    {
+        Start(ReplicaOf(log), leaderEpoch);
         var delivered = ExpectMsg<AppendRequest>(MaxWait);
         Assert.Equal([value], ValuesOf(delivered));
         Assert.Equal(epoch, delivered.Header.ProducerEpoch);
@@ -80,13 +102,13 @@ public sealed class PartitionSchedulerTests() : TestKit(TestDispatchers.Config)
         new(log.Partition, new TopicId(7), Sys.ActorOf(Props.Create(() => new FakeReplica(log))), TopicRecordRules.Default);
 
     /// <summary>Starts a scheduler that delivers its records to the test's actor.</summary>
-    private void Start(LocalReplica replica)
+    private void Start(LocalReplica replica, int leaderEpoch = 0)
     {
         var metadata = new MetadataCache();
         metadata.Publish(MetadataImage.Empty.Apply(new MetadataDelta(0, [new MetadataEvent.TopicCreated(Target)])));
         var replicas = new LocalReplicas { Metadata = metadata };
         replicas.Add(new LocalReplica(new(Target.Name, 0), Target.Id, TestActor, TopicRecordRules.Default));
-        Sys.ActorOf(PartitionScheduler.Props(new(Epoch.Zero, replica), new(Target.Name, 0), new SchedulingEnvironment(
+        Sys.ActorOf(PartitionScheduler.Props(new(new(leaderEpoch), replica), new(Target.Name, 0), new SchedulingEnvironment(
             Self, OptionsLoader.Load().Settings, replicas, TestAppender.Of(replicas), new(max: 10), new(NullLogger.Instance),
             TimeProvider.System, TimeProvider.System, NullLogger.Instance)));
     }

@@ -60,6 +60,40 @@ public sealed class ExchangeClusterTests
         await UntilAsync(async () => (await CommittedAsync(client)).Count == 2);
     }
 
+    [Fact]
+    public async Task A_binding_is_confirmed_only_when_the_broker_that_routes_has_it()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, BrokerCluster.NoBrokerCrashes);
+        await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
+        using var client = await TestKafkaClient.ConnectAsync(cluster[1]);
+        await CreateAsync(client, "t", on: 1);
+        await CreateAsync(client, "late", on: 1);
+        await client.CreateExchangeAsync(TopicOf("x", on: 2), "t");
+        await cluster.UntilAsync(image => image.Exchange("x") is not null);
+        // A broker publishes no metadata while it opens a log.
+        var stall = new TaskCompletionSource();
+        cluster.FilesOf(2).Fault = path =>
+        {
+            if (path.Contains("slow-0", StringComparison.Ordinal)) stall.Task.Wait(BrokerCluster.MaxWait);
+            return null;
+        };
+        await CreateAsync(client, "slow", on: 2);
+
+        var bound = BindAsync();
+        await cluster.UntilAsync(image => image.Exchange("x")!.Bindings.Count == 2, 1);
+        using var other = await TestKafkaClient.ConnectAsync(cluster[1]);
+        await CreateAsync(other, "later", on: 1); // A response that does not wait for broker 2 arrives before this one.
+        stall.SetResult();
+
+        Assert.Equal(["late", "t"], await bound);
+
+        async Task<string[]> BindAsync()
+        {
+            Assert.Equal(ErrorCode.None, (await client.AskAsync(new AlterBindingRequest("x", new("late"), IsBound: true))).ErrorCode);
+            return [.. cluster[2].Host.Metadata.Current.Exchange("x")!.Bindings.Select(each => each.Target.Name).Order()];
+        }
+    }
+
     private static CreateTopicsRequest.Topic TopicOf(string name, int on) => new() { Name = name, Assignments = [new(0, [new(on)])] };
 
     private static async Task CreateAsync(TestKafkaClient client, string name, int on) =>

@@ -199,14 +199,17 @@ public sealed class BackupFaultTests : BackupTest
         Assert.Equal("3=d", await AtTarget.RecordsAsync("t"));
     }
 
-    [Fact]
-    public async Task A_log_that_was_rolled_back_is_not_mixed_with_its_earlier_backup()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task A_log_that_was_rolled_back_is_not_mixed_with_its_earlier_backup(long deletedBefore)
     {
         await Source.Client.ProduceAsync("t", 0, "a");
         await Source.DisposeAsync();
         var snapshot = Source.CopyDisk();
         await Source.StartAgainAsync();
         await Source.Client.ProduceAsync("t", 0, "lost");
+        await Source.Client.DeleteRecordsAsync("t", 0, deletedBefore);
         await BackUpAsync();
         await Source.DisposeAsync();
 
@@ -341,5 +344,27 @@ public sealed class BackupFaultTests : BackupTest
         var restored = await Target.Client.ReadAsync("table", 0);
         Assert.True(restored[0].Offset > 0);
         Assert.Equal((await Source.Client.ReadAsync("table", 0))[^1].Offset, restored[^1].Offset);
+    }
+
+    [Fact]
+    public async Task A_new_chain_may_need_several_requests_to_reach_the_start_of_the_old_one()
+    {
+        await Source.Client.ProduceAsync("t", 0, "a");
+        await Source.DisposeAsync();
+        var snapshot = Source.CopyDisk();
+        await Source.StartAgainAsync();
+        for (var i = 0; i < 2; i++) await Source.Client.ProduceAsync("t", 0, "lost");
+        await Source.Client.DeleteRecordsAsync("t", 0, 3);
+        await BackUpAsync();
+        await Source.DisposeAsync();
+
+        Source.Disk = snapshot;
+        await Source.StartAgainAsync();
+        for (var i = 0; i < 3; i++) await Source.Client.ProduceAsync("t", 0, new string('x', 1100));
+        await AtSource.RunAsync($"backup create b --to {Url} --interval-ms 100 --retention-ms 3600000 --throttle 1024");
+        await AtSource.RunAsync("backup status b --wait");
+
+        await RestoreAsync();
+        Assert.Equal(await Source.BatchesAsync("t"), await Target.BatchesAsync("t"));
     }
 }

@@ -22,7 +22,9 @@ internal sealed class LogLines(int broker) : ILoggerFactory
 
     /// <summary>Waits until a line of any broker has this text.</summary>
     public static Task UntilAnyAsync(IEnumerable<LogLines> logs, string text) =>
-        Waiting.UntilAsync(() => logs.Any(log => log.Has(text)), $"A broker logs '{text}'");
+        Waiting.UntilAsync(
+            () => logs.Any(log => log.Has(text)),
+            () => $"No broker logs '{text}'. Last lines: {string.Join(" | ", logs.SelectMany(log => log._lines.TakeLast(20)))}");
 
     public ILogger CreateLogger(string categoryName) => new Logger(this, _next?.CreateLogger(categoryName));
 

@@ -7,6 +7,7 @@ using ActorBroker.Logs;
 using ActorBroker.MetadataSync;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Broker.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Broker.Logs;
@@ -16,6 +17,7 @@ public sealed class DataDirectoriesTests
     private static readonly BrokerId Broker = new(0);
 
     private readonly InMemoryFileSystem _files = new(TimeProvider.System);
+    private readonly JumpingTime _time = new();
     private UInt128 _nextId = 100;
     private string? _failed;
 
@@ -365,6 +367,134 @@ public sealed class DataDirectoriesTests
             disk, ["a", "b"], Broker, clusterId: null, () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_stray_folder_expires_only_if_the_metadata_has_recorded_the_deletion(bool isRecorded)
+    {
+        var directories = Open("a");
+        Write(directories, "t", 1);
+        directories.Close(clean: true, brokerEpoch: 1);
+        directories = Open("a");
+        directories.RenameStrays(isRecorded ? PlanWithout("t", 1) : Plan());
+        directories.Close(clean: true, brokerEpoch: 1);
+        directories = Open("a");
+
+        _time.Ahead = TimeSpan.FromDays(6.9);
+        directories.RemoveDeleted(directories.All[0]);
+        Assert.Single(_files.List("a"), entry => entry.IsDirectory);
+        _time.Ahead = TimeSpan.FromDays(7.1);
+        directories.RemoveDeleted(directories.All[0]);
+
+        Assert.Equal(isRecorded ? 0 : 1, _files.List("a").Count(entry => entry.IsDirectory));
+    }
+
+    [Fact]
+    public void An_unreadable_stray_folder_does_not_hold_up_other_deletions()
+    {
+        var disk = new FaultyFileSystem(_files);
+        var directories = Open(disk, ["a"]);
+        Write(directories, "t", 1);
+        directories.Close(clean: true, brokerEpoch: 1);
+        directories = Open(disk, ["a"]);
+        directories.RenameStrays(PlanWithout("t", 1));
+        disk.Fault = path => path.EndsWith("-stray", StringComparison.Ordinal) ? new UnauthorizedAccessException() : null;
+        var log = Write(directories, "u", 2);
+        log.Close(clean: false);
+        directories.Delete(log.Partition, log.TopicId);
+
+        directories.RemoveDeleted(directories.All[0]);
+
+        Assert.EndsWith("-stray", Assert.Single(_files.List("a"), entry => entry.IsDirectory).Name, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_older_copy_that_can_not_be_renamed_yet_does_not_hide_the_log()
+    {
+        var directories = Open("c");
+        var old = Write(directories, "t", 1).Directory;
+        directories.Close(clean: true, brokerEpoch: 1);
+        _failed = "c";
+        directories = Open("a", "c");
+        Write(directories, "t", 2);
+        directories.Close(clean: true, brokerEpoch: 1);
+        var disk = new FaultyFileSystem(_files) { FailRename = path => path == old };
+        directories = Open(disk, ["a", "c"]);
+
+        directories.RenameStrays(Plan(("t", 2)));
+        disk.FailRename = null;
+
+        Assert.Equal(1, directories.Open(new("t", 0), new TopicId(2), LogConfig.Default).LogEndOffset.Value);
+    }
+
+    [Fact]
+    public void A_retried_deletion_flushes_the_rename_of_its_first_attempt()
+    {
+        var disk = new FaultyFileSystem(_files);
+        var directories = Open(disk, ["a"]);
+        var log = Write(directories, "t", 1);
+        log.Close(clean: false);
+        var flushes = 0;
+        disk.FailDirectoryFlush = _ => ++flushes == 1 ? throw new LogStorageException(LogStorageFailure.OutOfHandles, "a", "") : false;
+        directories.Delete(log.Partition, log.TopicId);
+
+        directories.RetryDeferred(directories.All[0]);
+
+        Assert.Equal(2, flushes);
+    }
+
+    [Fact]
+    public void A_topic_can_be_created_again_while_the_directory_of_its_predecessor_has_failed()
+    {
+        _failed = "b";
+        var directories = Open("a", "b");
+        directories.RenameStrays(Plan(("t", 1)));
+        Assert.True(directories.IsOffline(new("t", 0), Broken));
+
+        directories.Delete(new("t", 0), new TopicId(1));
+
+        Assert.Equal(1, Write(directories, "t", 2).LogEndOffset.Value);
+    }
+
+    [Fact]
+    public void A_log_that_has_moved_still_wins_against_the_older_folder_of_a_directory_that_returns()
+    {
+        var directories = Open("c");
+        for (var i = 0; i < 5; i++) Write(directories, $"x{i}", 10 + i);
+        Write(directories, "t", 1);
+        directories.Close(clean: true, brokerEpoch: 1);
+        _failed = "c";
+        directories = Open("a", "b", "c");
+        var log = Write(directories, "t", 2);
+        directories.RequestMove(log.Partition, "b");
+        var move = directories.NextMove()!;
+        Assert.Equal(0, move.Continue());
+        Assert.True(move.Switch());
+        directories.Open(log.Partition, log.TopicId, LogConfig.Default);
+        directories.Close(clean: true, brokerEpoch: 1);
+        _failed = null;
+
+        Assert.Equal(1, Open("a", "b", "c").Open(log.Partition, log.TopicId, LogConfig.Default).LogEndOffset.Value);
+    }
+
+    [Fact]
+    public void A_deletion_that_fails_on_a_full_disk_is_retried()
+    {
+        var disk = new FaultyFileSystem(_files);
+        var directories = Open(disk, ["a"]);
+        var log = Write(directories, "t", 1);
+        log.Close(clean: false);
+        disk.FailRename = _ => true;
+        directories.Delete(log.Partition, log.TopicId);
+        disk.FailRename = null;
+
+        directories.RetryDeferred(directories.All[0]);
+        directories.RemoveDeleted(directories.All[0]);
+
+        Assert.DoesNotContain(_files.List("a"), entry => entry.IsDirectory);
+        Assert.Equal(1, Write(directories, "t", 2).LogEndOffset.Value);
+    }
+
     /// <summary>Opens partition 0 of a topic, and gives it a record and so a folder.</summary>
     private static PartitionLog Write(DataDirectories directories, string topic, int id)
     {
@@ -402,7 +532,16 @@ public sealed class DataDirectoriesTests
     private DataDirectories Open(params string[] paths) => Open(Files, paths);
 
     private DataDirectories Open(ILogFileSystem files, string[] paths) => DataDirectories.Open(
-        files, paths, Broker, "cluster", () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
+        files, paths, Broker, "cluster", () => new TopicId(_nextId++), _time, NullLogger.Instance);
+
+    private static ReplicaPlan PlanWithout(string deletedTopic, int id)
+    {
+        var topic = new TopicImage(deletedTopic, new TopicId((UInt128)id), [PartitionImage.New(0, [Broker])]);
+        var plan = new ReplicaPlan(Broker, Reference.Settings);
+        plan.Update(MetadataImage.Empty.Apply(new MetadataEvent.MetadataVersionRaised(MetadataVersions.Supported.Max))
+            .Apply(new MetadataEvent.TopicCreated(topic)).Apply(new MetadataEvent.TopicDeleted(topic.Id)));
+        return plan;
+    }
 
     private static ReplicaPlan Plan(params (string Name, int Id)[] topics) => Plan(1, topics);
 

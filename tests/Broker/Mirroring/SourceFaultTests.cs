@@ -1,3 +1,5 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -82,6 +84,30 @@ public sealed class SourceFaultTests : MirrorTest
         await Target.DoAsync(MirrorOperation.Resume);
         await Target.UntilProblemAsync("t", problem);
         Assert.Equal(["a", "lost"], await Target.Client.ReadValuesAsync("t", 0));
+    }
+
+    [Fact]
+    public async Task A_loss_that_the_source_has_accepted_does_not_stop_a_copy_that_has_the_records()
+    {
+        foreach (var value in (string[])["a", "b"]) await Source.Client.ProduceAsync("t", 0, value);
+        await Target.CreateAsync(Source.Address);
+        await Target.UntilCopiedAsync(Source, "t");
+        await Target.DisposeAsync();
+        await Source.Client.ProduceAsync("t", 0, "c");
+        using (var segment = Source.Disk.Open(Path.Combine("data", "t-0", "00000000000000000000.log"), LogFileMode.OpenExisting))
+            segment.Write([0x40], (segment.LengthBytes / 3) + RecordBatchHeader.SizeBytes + 1);
+        var site = new Site(Source.Address);
+        await site.TryAsync("log verify t");
+        await UntilAsync(() => Health().Faults.Any(fault => fault.Kind is ReplicaFaultKind.Unrepairable));
+        await site.RunAsync("log accept-loss t --execute");
+        await UntilAsync(() => Health().IsHealthy);
+
+        await Target.StartAgainAsync();
+
+        await UntilAsync(async () => await Target.Client.BoundsAsync("t", 0) == (0, 3));
+        Assert.Equal(["a", "b", "c"], await Target.Client.ReadValuesAsync("t", 0));
+
+        PartitionHealth Health() => Source.Image.Partition(new("t", 0))!.Health;
     }
 
     [Fact]

@@ -31,6 +31,39 @@ public sealed class HeldRecordsTests : SinkTest
         Assert.Equal(["a", "b"], Server.Values.TakeLast(2));
     }
 
+    [Fact]
+    public async Task Records_stay_while_a_restarting_broker_still_opens_its_other_logs()
+    {
+        await StallSinkAsync();
+        Log.Clear();
+        var checks = 0;
+        using var opens = new ManualResetEventSlim();
+        var restart = Task.Run(() => RestartAsync(_ =>
+        {
+            // A maintenance that holds records checks the free space.
+            LogDisk.BeforeSpaceQuery = path => Interlocked.Add(ref checks, path.EndsWith("t-0", StringComparison.Ordinal) ? 1 : 0);
+            LogDisk.Fault = path =>
+            {
+                if (path.Contains("__share_group_state", StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal))
+                    opens.Wait();
+                return null;
+            };
+        }));
+        try
+        {
+            await UntilAsync(() => Volatile.Read(ref checks) >= 20 || Log.Has("t-0: deleted"));
+        }
+        finally
+        {
+            LogDisk.Fault = null;
+            opens.Set();
+            await restart;
+        }
+
+        Assert.Equal((0, 2), await Client.BoundsAsync("t", 0));
+        await Log.UntilAsync("t-0: retention keeps expired records");
+    }
+
     [Theory]
     [InlineData("retention.deadline.ms")]
     [InlineData("max.compaction.lag.ms")]

@@ -1,7 +1,12 @@
+using System.Collections.Immutable;
 using System.Text;
 using ActorBroker.Core;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting;
+using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Broker.Hosting;
 
@@ -12,16 +17,18 @@ public sealed class TransactionApisTests : IAsyncLifetime
 {
     private const string Id = "tx";
 
+    private static readonly TopicPartition First = new("t", 0);
+
+    private readonly FaultyFileSystem _disk = new(TimeProvider.System);
+    private readonly LogLines _log = new(0);
     private EmbeddedBroker _broker = null!;
     private BrokerClient _client = null!;
     private ProducerIdentity _producer;
 
     public async Task InitializeAsync()
     {
-        _broker = await EmbeddedBroker.StartAsync(new() { InMemory = true });
-        _client = await BrokerClient.ConnectAsync(_broker);
+        await StartAsync();
         await _client.AskAsync(new CreateTopicsRequest([new() { Name = "t", NumPartitions = 2 }], 60_000));
-        await FindCoordinatorAsync(CoordinatorType.Transaction);
         await InitAsync();
     }
 
@@ -53,6 +60,65 @@ public sealed class TransactionApisTests : IAsyncLifetime
         var waits = waiting.AskAsync(FetchOf(0, IsolationLevel.ReadCommitted, waitMs: 60_000, minBytes: 60), 12);
         await EndAsync(commits: true);
         Assert.Equal(["a"], Values((await waits).Responses[0].Partitions[0]));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_whose_marker_was_in_a_lost_tail_does_not_become_part_of_the_next_one(bool keepsEpoch)
+    {
+        Assert.Equal(ErrorCode.None, await BeginAsync(sequence: 0));
+        var withoutMarker = _disk.ReadAll(SegmentOf(First)).Length;
+        await AbortAsync(keepsEpoch);
+        await LoseTailAsync(First, withoutMarker);
+
+        var next = keepsEpoch ? 1 : 0;
+        Assert.Equal(ErrorCode.TransactionAbortable, await BeginAsync(next));
+        Assert.True(_log.Has("t-0: the transaction that begins at offset 0 was open when the log lost its last records"));
+        await AbortAsync(keepsEpoch);
+        Assert.Equal(ErrorCode.None, await BeginAsync(next));
+        Assert.Equal(Offset.Zero, await FirstAbortedAsync());
+
+        async Task<ErrorCode> BeginAsync(int sequence)
+        {
+            if (keepsEpoch) Assert.Equal(ErrorCode.None, await AddAsync(version: 3, 0));
+            return await ProduceAsync(0, "a", version: (short)(keepsEpoch ? 11 : 12), sequence);
+        }
+    }
+
+    [Fact]
+    public async Task A_transaction_whose_marker_was_in_a_lost_tail_is_not_committed_by_the_next_one()
+    {
+        Assert.Equal(ErrorCode.None, await ProduceAsync(0, "aborted", version: 12));
+        var withoutMarker = _disk.ReadAll(SegmentOf(First)).Length;
+        await AbortAsync(keepsEpoch: false);
+        Assert.Equal(ErrorCode.None, await ProduceAsync(0, "lost", version: 12));
+        await LoseTailAsync(First, withoutMarker);
+
+        await EndAsync(commits: true);
+        await Waiting.UntilAsync(async () => (await DescribeAsync()).State == "CompleteCommit");
+
+        Assert.Equal(Offset.Zero, await FirstAbortedAsync());
+        Assert.True(_log.Has("t-0: aborted the transaction that begins at offset 0"));
+    }
+
+    [Fact]
+    public async Task Offsets_whose_abort_marker_was_in_a_lost_tail_are_not_committed_by_the_next_transaction()
+    {
+        await FindCoordinatorAsync(CoordinatorType.Group);
+        var offsets = _broker.Host.Metadata.Current.Topic(TopicImage.ConsumerOffsets)!;
+        var partition = new TopicPartition(offsets.Name, JavaStringHash.PartitionOf(Id, offsets.Partitions.Length));
+        Assert.Equal(ErrorCode.None, await TryCommitOffsetAsync(1));
+        var withoutMarker = _disk.ReadAll(SegmentOf(partition)).Length;
+        await AbortAsync(keepsEpoch: false);
+        Assert.Equal(ErrorCode.None, await TryCommitOffsetAsync(2));
+        await LoseTailAsync(partition, withoutMarker);
+        await FindCoordinatorAsync(CoordinatorType.Group);
+
+        await EndAsync(commits: true);
+        await Waiting.UntilAsync(async () => (await OffsetAsync(requireStable: true)).Error == ErrorCode.None);
+
+        Assert.Equal((ErrorCode.None, -1), await OffsetAsync(requireStable: true));
     }
 
     /// <summary>Java's producer does not know STALE_MEMBER_EPOCH in these versions, and would stop for good.</summary>
@@ -167,6 +233,41 @@ public sealed class TransactionApisTests : IAsyncLifetime
     }
 
     /// <summary>Creates the coordinators' topic, and waits until all of them have loaded it. Until then they may refuse requests.</summary>
+    private async Task StartAsync()
+    {
+        var options = OptionsLoader.Load(null, [new("listeners", "PLAINTEXT://127.0.0.1:0"), new("log.dirs", "data")]);
+        _broker = await EmbeddedBroker.StartAsync(options, BrokerEnvironment.Real(_disk, _log));
+        _client = await BrokerClient.ConnectAsync(_broker);
+        await FindCoordinatorAsync(CoordinatorType.Transaction);
+    }
+
+    private static string SegmentOf(TopicPartition partition) => $"data/{partition}/00000000000000000000.log";
+
+    /// <summary>Also accepts the loss and restarts again, so that only the stored metadata remembers it.</summary>
+    private async Task LoseTailAsync(TopicPartition partition, int keptBytes)
+    {
+        await DisposeAsync();
+        _disk.Truncate(SegmentOf(partition), keptBytes);
+        await StartAsync();
+        await Waiting.UntilAsync(() => !Losses().IsEmpty);
+        await _client.AskAsync(new AcceptDataLossRequest([new(partition.Topic, partition.Partition)], 60_000));
+        Assert.Empty(Losses());
+        await DisposeAsync();
+        await StartAsync();
+
+        ImmutableArray<DataLoss> Losses() => _broker.Host.Metadata.Current.Partition(partition)!.Health.Losses;
+    }
+
+    private async Task AbortAsync(bool keepsEpoch)
+    {
+        if (keepsEpoch) await _client.AskAsync(new EndTxnRequest(Id, _producer.Id, _producer.Epoch, Committed: false), 3);
+        else await EndAsync(commits: false);
+        await Waiting.UntilAsync(async () => (await DescribeAsync()).State == "CompleteAbort");
+    }
+
+    private async Task<Offset> FirstAbortedAsync() =>
+        Assert.Single((await FetchAsync(0, IsolationLevel.ReadCommitted)).Head.AbortedTransactions!).FirstOffset;
+
     private async Task FindCoordinatorAsync(CoordinatorType type)
     {
         await Waiting.UntilAsync(async () =>

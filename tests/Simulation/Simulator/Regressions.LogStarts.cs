@@ -1,5 +1,8 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Simulation.Simulator.Faults;
+using ActorBroker.Tests.Simulation.Simulator.Mirrors;
 using ActorBroker.Tests.Simulation.Simulator.Storage;
 using Xunit;
 using static ActorBroker.Tests.Simulation.Simulator.Storage.ScriptedPartition;
@@ -64,6 +67,23 @@ internal static partial class Regressions
         foreach (var broker in partition.Brokers) partition.World.Network.BlockPort(broker.Host, leader.Host, 9092);
         partition.Until(() => partition.Brokers.All(broker => StartOn(broker) is not null));
         Assert.All(partition.Brokers, broker => Assert.Equal(20, StartOn(broker)));
+    }
+
+    /// <summary>The mirror counted as started while only its leader had skipped to the source's log start. The next leader then reported
+    /// the offsets before that start as lost.</summary>
+    public static void A_mirror_has_not_started_until_its_first_write_is_committed()
+    {
+        var blocked =
+            from host in ClusterRun.Hosts
+            from other in ClusterRun.Hosts.Remove(host)
+            select new Fault(0, FaultKind.BlockedFetches, [host], [other], Seconds: 20);
+        using var run = new ClusterRun(1, Trace, [.. blocked], Features.None with { Mirror = true });
+        MetadataImage? whileBlocked = null;
+        run.World.Schedule(TimeSpan.FromSeconds(20), () => whileBlocked = run.Brokers[0].Metadata);
+
+        Assert.Null(run.TryExecute());
+
+        Assert.False(whileBlocked!.Mirrors.Partition(whileBlocked.Topic(MirroredTopics.Events)!.Id, 0).IsStarted);
     }
 
     /// <summary>The offsets of a <see cref="ScriptedPartition"/>, from the batch with this offset on.</summary>

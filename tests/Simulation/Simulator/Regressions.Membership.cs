@@ -166,7 +166,7 @@ internal static partial class Regressions
     {
         public Voters(int count, int seed = 1, Features? features = null)
         {
-            World = new(seed, Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine);
+            World = new(seed, Trace);
             var leaders = new LeaderLog();
             All = [.. Enumerable.Range(1, count).Select(id => new SimulatedBroker(World, id, count, features ?? Features.None, leaders))];
             foreach (var broker in All) broker.Start();

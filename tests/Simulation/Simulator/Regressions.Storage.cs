@@ -16,6 +16,8 @@ internal static partial class Regressions
     private static readonly TopicPartition First = new("t", 0);
     private static readonly TimeSpan FailoverLimit = TimeSpan.FromSeconds(10);
 
+    private static Action<string>? Trace => Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine;
+
     /// <summary>The empty replica was elected as the last known leader, and the others truncated their logs to match it.</summary>
     public static void An_empty_disk_after_a_power_cut_of_all_brokers_costs_no_record()
     {
@@ -179,8 +181,7 @@ internal static partial class Regressions
 
     private static bool TryDelayLeader(int seed, TimeSpan latency, bool affectsJournal)
     {
-        Action<string>? trace = Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine;
-        using var run = new ClusterRun(seed, trace, features: Flushing);
+        using var run = new ClusterRun(seed, Trace, features: Flushing);
         Assert.Null(run.Begin());
         var leader = LeaderOf(run);
         if (affectsJournal && !leader.RunsController) return false;
@@ -196,7 +197,7 @@ internal static partial class Regressions
     /// <summary>Runs all checks of the simulation, and verifies that all planned damage happened and no record was lost.</summary>
     private static void Survives(Features features, params Fault[] plan)
     {
-        using var run = new ClusterRun(1, plan: plan, features: features);
+        using var run = new ClusterRun(1, Trace, plan, features);
         if (run.TryExecute() is { } failure) Assert.Fail(failure);
         Assert.Equal(plan.Where(fault => fault.Kind == FaultKind.Damage).Sum(fault => fault.Hosts.Count), run.Damages.Count);
         Assert.Null(run.EndedEarly);

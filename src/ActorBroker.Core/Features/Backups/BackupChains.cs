@@ -21,6 +21,9 @@ internal sealed class BackupChains(RecoveryPoint? latest)
     /// <summary>The chains that will replace current ones. They are uploaded between recovery points, so as not to delay any.</summary>
     private readonly Dictionary<TopicIdPartition, SegmentChain> _renewals = [];
 
+    /// <summary>The logs whose bounds in this round have the start of their chain. A new chain has the log's own, lower start.</summary>
+    private readonly HashSet<TopicIdPartition> _raised = [];
+
     /// <summary>The time of the latest recovery point, or -1.</summary>
     private long _lastPointMs = latest?.Name.TimeMs ?? -1;
 
@@ -35,11 +38,16 @@ internal sealed class BackupChains(RecoveryPoint? latest)
     {
         foreach (var deleted in _current.Keys.Where(log => image.Topic(log.Topic) is null).ToList()) Forget(deleted);
         Losses = Losses.RemoveAll(loss => Math.Abs(nowMs - loss.AtMs) > LossShownMs);
+        _raised.Clear();
         return cut.ConvertAll(bounds =>
         {
             if (Of(bounds.Log) is not { } chain)
                 _current[bounds.Log] = SegmentChain.Begin(round, bounds.Start, nowMs) with { LeaderEpoch = bounds.LeaderEpoch };
-            else if (chain.Start > bounds.Start && chain.End <= bounds.End) return bounds with { Start = chain.Start };
+            else if (chain.Start > bounds.Start && chain.End <= bounds.End)
+            {
+                _raised.Add(bounds.Log);
+                return bounds with { Start = chain.Start };
+            }
             return bounds;
         });
     }
@@ -73,8 +81,10 @@ internal sealed class BackupChains(RecoveryPoint? latest)
     {
         foreach (var bounds in cut)
         {
-            Invariant.Holds(_current[bounds.Log].IsCompleteAt(bounds, point.Round));
-            _current[bounds.Log] = _current[bounds.Log] with { Start = bounds.Start, CurrentAtMs = point.TimeMs };
+            var chain = _current[bounds.Log];
+            Invariant.Holds(chain.IsCompleteAt(bounds, point.Round));
+            var start = _raised.Contains(bounds.Log) ? chain.Start : bounds.Start;
+            _current[bounds.Log] = chain with { Start = start, CurrentAtMs = point.TimeMs };
         }
         _lastPointMs = point.TimeMs;
         return
@@ -93,7 +103,7 @@ internal sealed class BackupChains(RecoveryPoint? latest)
             if (Of(bounds.Log) is not { } chain) continue;
             var isExpired = round - chain.Generation > retentionMs;
             if (chain.IsWorthRenewing(bounds.SizeBytes, isCompacted(bounds.Log.Topic), isExpired))
-                _renewals[bounds.Log] = SegmentChain.Begin(round, bounds.Start, nowMs) with { LeaderEpoch = bounds.LeaderEpoch };
+                _renewals[bounds.Log] = SegmentChain.Begin(round, chain.Start, nowMs) with { LeaderEpoch = bounds.LeaderEpoch };
         }
         return cut.FindAll(bounds => _renewals.ContainsKey(bounds.Log));
     }

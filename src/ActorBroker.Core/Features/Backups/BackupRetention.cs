@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Backups;
 
 /// <summary>Decides which objects of a backup are no longer needed.</summary>
-/// <remarks>From one point to the next, a partition's generation and start never go back. The oldest retained points therefore show what
+/// <remarks>A partition's generation never goes back, nor does the start within one. The oldest retained points therefore show what
 /// all later ones need, however many there are.</remarks>
 /// <param name="retained">The oldest retained points and the latest one, in order. Several old points are used, because a coordinator that
 /// was being replaced may have written one that its successor didn't build on.</param>

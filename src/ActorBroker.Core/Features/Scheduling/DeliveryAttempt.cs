@@ -25,7 +25,8 @@ internal sealed record DeliveryAttempt(
 
     /// <summary>The same records, after the partition has refused the sequence or the epoch, for example because it lost records in an
     /// unclean election.</summary>
-    public DeliveryAttempt InNewEpoch() => this with { Number = Number + 1, Epoch = (short)((Epoch + 1) & short.MaxValue), Sequence = 0 };
+    public DeliveryAttempt InNewEpoch(short atLeast) =>
+        this with { Number = Number + 1, Epoch = Math.Max((short)((Epoch + 1) & short.MaxValue), atLeast), Sequence = 0 };
 
     public byte[] ToBytes()
     {

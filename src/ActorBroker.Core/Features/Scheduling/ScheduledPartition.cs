@@ -20,8 +20,11 @@ namespace ActorBroker.Core.Scheduling;
 /// A failed step is repeated in the same phase. From Repeating on, the caller copies the next records from the log meanwhile. An attempt is
 /// committed before its batch is sent, so the next leader sends the same batch again, and the topic recognizes a duplicate.
 /// </remarks>
-internal sealed class ScheduledPartition
+internal sealed class ScheduledPartition(Epoch leaderEpoch)
 {
+    /// <summary>The producer epochs above this one are left for refused sequences, because a topic rejects one that has wrapped.</summary>
+    private const short MaxOwnEpoch = short.MaxValue / 2;
+
     /// <summary>The scheduler copies a record into memory this long before the record is due.</summary>
     private const long AheadMs = 5000;
     private const int MaxAhead = 10_000;
@@ -33,6 +36,10 @@ internal sealed class ScheduledPartition
     private const long MaxWaitMs = 1000;
 
     private readonly RecordCopies _copies = new();
+
+    /// <summary>The lowest producer epoch of this leader's attempts. The log may have lost its last attempts without a trace, and the topic
+    /// would take other records with their epoch and sequence for duplicates.</summary>
+    private short _ownEpoch = (short)Math.Min(leaderEpoch.Value, MaxOwnEpoch);
 
     /// <summary>These offsets are <see cref="MinTrimBytes"/> apart. The log's start moves when it can pass the first offset.</summary>
     private readonly Queue<Offset> _trimPoints = new();
@@ -176,7 +183,7 @@ internal sealed class ScheduledPartition
             case (SchedulerStep.Deliver, ErrorCode.OutOfOrderSequenceNumber or ErrorCode.InvalidProducerEpoch):
                 // The topic does not have the batch, because it would recognize its last batch.
                 Phase = Phases.Attempting;
-                _round = _round! with { Attempt = _last = _last.InNewEpoch() };
+                _round = _round! with { Attempt = _last = _last.InNewEpoch(_ownEpoch) };
                 Effects.Enqueue(new Retry(SchedulerStep.Attempt));
                 break;
             case (SchedulerStep.End, _): // Without this record the next leader only repeats a batch, so a failure needs no retry.
@@ -223,6 +230,9 @@ internal sealed class ScheduledPartition
             if (!record.HasValue) continue;
             var attempt = DeliveryAttempt.Read(record.Value);
             _schedule.Apply(attempt);
+            // The attempts of a mirror's source or a backup can be ahead of this log's leader epochs.
+            var ahead = (long)attempt.Epoch + leaderEpoch.Value - batch.Header.LeaderEpoch.Value;
+            _ownEpoch = (short)Math.Clamp(ahead, _ownEpoch, MaxOwnEpoch);
             _mayMissLast = false;
             _needed = NeededBy(attempt, record.Offset);
         }
@@ -233,13 +243,14 @@ internal sealed class ScheduledPartition
         if (Phase != Phases.Idle) return;
         if (_mayMissLast)
         {
-            _last = _last.Next(now.NowMs, [], []).InNewEpoch();
+            _last = _last.Next(now.NowMs, [], []).InNewEpoch(_ownEpoch);
             _mayMissLast = false;
         }
 
         // Unread records have arrived after _receivedMs. They may be due before other records that are due by now.
         var dueByMs = now.HasUnreadRecords ? Math.Min(now.NowMs, _receivedMs) : now.NowMs;
-        _round = DeliveryRound.Next(_schedule, _copies, _last, dueByMs, now.NowMs, now.MaxBatchBytes, out var isMissing);
+        var last = _last.Epoch < _ownEpoch ? _last with { Epoch = _ownEpoch, Sequence = 0, Sent = [] } : _last;
+        _round = DeliveryRound.Next(_schedule, _copies, last, dueByMs, now.NowMs, now.MaxBatchBytes, out var isMissing);
         if (_round is not null)
         {
             Phase = Phases.Attempting;

@@ -39,6 +39,7 @@ internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEven
         events.AddRange(image.Mirrors.ToEvents(image.Acls.All));
         foreach (var backup in image.Backups.Values) events.Add(new MetadataEvent.BackupChanged(backup));
         if (image.SchemaLosses > 0) events.Add(new MetadataEvent.SchemaLossCounted(image.SchemaLosses));
+        events.AddRange(image.Removed.All);
         if (state.NextProducerId > 0) events.Add(new MetadataEvent.ProducerIdsAllocated(BrokerId.None, state.NextProducerId));
         return new ClusterSnapshot(image.Version, events.DrainToImmutable(), state.FirstEpoch);
     }

@@ -77,12 +77,12 @@ internal static class HealthRules
         if (!added.HasFlag(ReplicaFaultKind.Diverged)) return PartitionEdit.Of(p) with { Health = health };
         if (p.Health.Has(broker, ReplicaFaultKind.Diverged)) return PartitionEdit.Without(p, broker) with { Health = health };
 
-        // The leader lacks committed records, so its ISR proves nothing. Unless it has committed others since, a comparison elects the
-        // follower's log, and no record is lost.
+        // The leader lacks committed records, so its ISR and ELR prove nothing. Unless it has committed others since, a comparison
+        // elects the follower's log, and no record is lost.
         return PartitionEdit.Of(p) with
         {
             Isr = [],
-            Incomplete = p.Isr,
+            Incomplete = [.. p.Isr, .. p.Elr],
             Health = health with { LastKnownElr = health.LastKnownElr.Add(broker) },
         };
     }
@@ -92,7 +92,12 @@ internal static class HealthRules
     {
         var reported = report.Faults.Where(fault => fault.Is(broker, report.Kinds)).Take(PartitionHealth.MaxRanges)
             .Select(fault => fault with { IsAccepted = health.Faults.Any(known => known.IsAccepted && known.IsSameAs(fault)) });
-        var others = health.WithoutFaults(broker, report.Kinds).Faults;
+        // A replica reports each loss only once, so the one that reaches furthest stays until the replica is in sync again.
+        var earlier = health.Faults
+            .Where(known => known.Is(broker, report.Kinds & ReplicaFaultKind.AnyIncomplete)
+                && !report.Faults.Any(fault => fault.Kind == known.Kind && fault.To >= known.To))
+            .GroupBy(known => known.Kind, (_, ofKind) => ofKind.MaxBy(known => known.To.Value));
+        var others = health.WithoutFaults(broker, report.Kinds).Faults.Concat(earlier);
         return health with { Faults = [.. others.Concat(reported).OrderBy(f => (f.Replica.Value, f.From.Value, f.Kind))] };
     }
 

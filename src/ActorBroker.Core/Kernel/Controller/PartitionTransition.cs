@@ -69,7 +69,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
             isr = [leader];
         }
         if (!leader.IsNone && !health.Faults.IsEmpty) isr = WithoutStragglers(isr, health, leader, before.Leader, least);
-        if (loss is { } lostRecords) health = health.WithLoss(lostRecords);
+        if (loss is { } lostRecords) health = WithoutEndsAfter(health, lostRecords.From).WithLoss(lostRecords);
 
         var lastLeader = !leader.IsNone ? BrokerId.None : before.Leader.IsNone ? before.LastLeader : before.Leader;
         var isNewEpoch = edit.NewLeaderEpoch || leader != before.Leader || before.Replicas.Except(replicas).Any();
@@ -84,6 +84,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
             UncleanEpoch = isUnclean ? before.LeaderEpoch.Next()
                 : !before.Health.Faults.IsEmpty && CompletesAcceptedLoss(before, replicas, isr.Remove(leader)) ? epoch
                 : before.UncleanEpoch,
+            LossEpoch = loss is null ? before.LossEpoch : epoch,
             Health = health.IsHealthy ? PartitionHealth.Healthy : health with
             {
                 LastKnownElr = isUnclean || isr.Length >= least ? [] : health.LastKnownElr.RemoveAll(isr.Contains),
@@ -94,6 +95,17 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         };
         return IsSame(before, after) && !edit.NewPartitionEpoch ? before : after;
     }
+
+    /// <summary>New records reuse the offsets of a recorded loss, so the replicas' former ends must not prove another one.</summary>
+    private static PartitionHealth WithoutEndsAfter(PartitionHealth health, Offset end) => end.IsNone ? health : health with
+    {
+        Faults =
+        [
+            .. health.Faults.Select(fault => (fault.Kind & ReplicaFaultKind.AnyIncomplete) != 0 && fault.To > end
+                ? fault with { From = Offset.Min(fault.From, end), To = end }
+                : fault),
+        ],
+    };
 
     /// <summary>True if a diverged replica whose loss was accepted has rejoined as a follower, or is removed. Its fault then ends, but
     /// other replicas may still have the records that it has given up.</summary>
@@ -119,8 +131,9 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
     {
         if (edit.Adding.IsEmpty && edit.Removing.IsEmpty) return false;
         var isr = edit.Isr;
-        // A removed replica may have the only intact copy of corrupt offsets.
+        // A removed replica may have the only intact copy of corrupt offsets, or of committed records that the leader lacks.
         if (!edit.Removing.IsEmpty && isr.Except(edit.Removing).All(r => health.Has(r, ReplicaFaultKind.AnyCorruption))) return false;
+        if (edit.Removing.Any(health.KeepsLostRecords)) return false;
         var staying = edit.Isr.Count(r => !edit.Removing.Contains(r));
         var target = edit.Replicas.Length - edit.Removing.Length;
         return edit.Adding.All(isr.Contains) && staying >= Math.Max(1, _policy.MinInSync.Of(target));

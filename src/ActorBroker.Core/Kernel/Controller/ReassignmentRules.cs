@@ -60,8 +60,8 @@ internal static class ReassignmentRules
         if (!Needed(now, now.Adding, topic).IsEmpty)
             return new ApiResult(
                 ErrorCode.InvalidReplicaAssignment,
-                "Canceling the reassignment would leave fewer than min.insync.replicas replicas with a complete log. Wait until the "
-                + "original replicas are in sync.");
+                "Canceling the reassignment would leave fewer than min.insync.replicas replicas with a complete log, or delete the "
+                + "only intact copy of some records. Wait until the original replicas are in sync and repaired, or accept the loss.");
         edit = new PartitionEdit(now.Replicas.RemoveRange(now.Adding), now.Isr.RemoveRange(now.Adding), [], []) { Offline = now.Offline };
         return ApiResult.Ok;
     }
@@ -100,6 +100,9 @@ internal static class ReassignmentRules
         var least = topic.MinInSyncOf(now.Replicas.RemoveRange(now.Adding));
         // An eligible replica may have lost records, so it can't replace an in-sync replica.
         var emptiesIsr = !now.Isr.IsEmpty && now.Isr.All(abandoned.Contains);
-        return emptiesIsr || complete.RemoveRange(abandoned).Length < least ? [.. abandoned.Where(complete.Contains)] : [];
+        var remaining = complete.RemoveRange(abandoned);
+        var leavesOnlyCorrupt = remaining.All(replica => now.Health.Has(replica, ReplicaFaultKind.AnyCorruption));
+        var needsComplete = emptiesIsr || remaining.Length < least || leavesOnlyCorrupt;
+        return [.. abandoned.Where(replica => (needsComplete && complete.Contains(replica)) || now.Health.KeepsLostRecords(replica))];
     }
 }

@@ -19,7 +19,7 @@ internal static class VersionGate
             or ProducerIdsAllocated or MetadataVersionRaised or VotersRecorded or TopicRoleChanged or SinkChanged or SinkDeleted
             or RoutesChanged => MetadataVersion.V7,
         MirrorsChanged or BackupChanged or BackupDeleted => MetadataVersion.V8,
-        SchemaLossCounted => MetadataVersion.V10,
+        SchemaLossCounted or ReplicaRemoved => MetadataVersion.V10,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "No metadata.version is defined for this event."),
     };
 

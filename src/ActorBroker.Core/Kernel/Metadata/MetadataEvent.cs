@@ -54,6 +54,13 @@ internal abstract partial record MetadataEvent
         }
 
         [Tag(1)] public ReplicationChoice Replication { get; init; }
+
+        [Tag(2)]
+        public ImmutableArray<IndexedLossEpoch> LossEpochs
+        {
+            get => IndexedLossEpoch.Of(Topic.Partitions);
+            init => Topic = Topic with { Partitions = IndexedLossEpoch.Merge(Topic.Partitions, value) };
+        }
     }
 
     [Message("partitions-added")]
@@ -64,6 +71,13 @@ internal abstract partial record MetadataEvent
         {
             get => IndexedHealth.Of(Partitions);
             init => Partitions = IndexedHealth.Merge(Partitions, value);
+        }
+
+        [Tag(1)]
+        public ImmutableArray<IndexedLossEpoch> LossEpochs
+        {
+            get => IndexedLossEpoch.Of(Partitions);
+            init => Partitions = IndexedLossEpoch.Merge(Partitions, value);
         }
     }
 
@@ -80,6 +94,13 @@ internal abstract partial record MetadataEvent
 
         /// <summary>Who has chosen the number of replicas now. With <see cref="ReplicationChoice.Unknown"/>, that stays.</summary>
         [Tag(1)] public ReplicationChoice Replication { get; init; }
+
+        [Tag(2)]
+        public ImmutableArray<IndexedLossEpoch> LossEpochs
+        {
+            get => IndexedLossEpoch.Of(Partitions);
+            init => Partitions = IndexedLossEpoch.Merge(Partitions, value);
+        }
     }
 
     /// <summary>A replica that may lack committed records has become the leader. The event only records that;
@@ -197,6 +218,10 @@ internal abstract partial record MetadataEvent
     /// <summary>See <see cref="MetadataImage.SchemaLosses"/>.</summary>
     [Message("schema-loss-counted")]
     public sealed record SchemaLossCounted(int Losses) : MetadataEvent;
+
+    /// <summary>One of the <see cref="RemovedReplicas"/>. Only snapshots have this event.</summary>
+    [Message("replica-removed")]
+    public sealed record ReplicaRemoved(TopicId Topic, int Partition, BrokerId Broker) : MetadataEvent;
 
     /// <summary>A change of the <see cref="RouteTable"/>.</summary>
     public abstract record RoutesChanged : MetadataEvent;

@@ -82,6 +82,9 @@ internal sealed record MetadataImage
     /// <summary>How often the schema registry's topic may have lost records, and with them IDs that producers still use.</summary>
     public int SchemaLosses { get; private init; }
 
+    /// <summary>Empty below <see cref="MetadataVersion.V10"/>, whose snapshots are the first that can store it.</summary>
+    public RemovedReplicas Removed { get; private init; } = RemovedReplicas.None;
+
     /// <summary>The roles that events have set. <see cref="RoleOf"/> also knows those that a name or a config implies.</summary>
     public ImmutableDictionary<TopicId, TopicRole> StoredRoles { get; private init; } = ImmutableDictionary<TopicId, TopicRole>.Empty;
 
@@ -213,8 +216,12 @@ internal sealed record MetadataImage
         return image;
     }
 
-    public MetadataImage Apply(MetadataEvent change) =>
-        With(change) with { Version = Version + 1, OwnBytes = OwnBytes + GrowthOf(change) };
+    public MetadataImage Apply(MetadataEvent change) => With(change) with
+    {
+        Version = Version + 1,
+        OwnBytes = OwnBytes + GrowthOf(change),
+        Removed = Allows(MetadataVersion.V10) ? Removed.After(this, change) : Removed,
+    };
 
     private long GrowthOf(MetadataEvent change) => change switch
     {
@@ -268,7 +275,8 @@ internal sealed record MetadataImage
         MetadataEvent.SchemaLossCounted(var losses) => this with { SchemaLosses = losses },
         MetadataEvent.AclCreated e => this with { Acls = Acls.Add(e.Acl) },
         MetadataEvent.AclDeleted e => this with { Acls = Acls.Remove(e.Acl), Mirrors = Mirrors.WithoutAcl(e.Acl) },
-        MetadataEvent.UncleanElection or MetadataEvent.RecordsLost => this, // These events only record what has happened.
+        // These events only record what has happened.
+        MetadataEvent.UncleanElection or MetadataEvent.RecordsLost or MetadataEvent.ReplicaRemoved => this,
         MetadataEvent.ProducerIdsAllocated => this, // Only the controller counts producer ids.
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Unknown metadata event."),
     };

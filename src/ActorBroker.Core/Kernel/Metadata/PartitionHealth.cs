@@ -29,6 +29,10 @@ internal sealed record PartitionHealth(
     /// <summary>Returns whether the replica has a fault of any of these kinds.</summary>
     public bool Has(BrokerId replica, ReplicaFaultKind kinds) => Faults.Any(fault => fault.Is(replica, kinds));
 
+    /// <summary>Returns whether a replica has committed records that the leader lacks, and whose loss no operator has accepted.</summary>
+    public bool KeepsLostRecords(BrokerId replica) =>
+        Faults.Any(fault => fault.Is(replica, ReplicaFaultKind.Diverged) && !fault.IsAccepted);
+
     public bool HasSlowDisk(BrokerId replica) => Has(replica, ReplicaFaultKind.AnySlowDisk);
 
     /// <summary>Returns whether the follower's disk has stalled while the leader's is fast. Such a follower is in the ISR only if
@@ -74,6 +78,20 @@ internal sealed record IndexedHealth(int Index, PartitionHealth Health)
         if (health.IsDefaultOrEmpty) return partitions;
         var byIndex = health.DistinctBy(each => each.Index).ToDictionary(each => each.Index, each => each.Health);
         return [.. partitions.Select(p => byIndex.TryGetValue(p.Index, out var found) ? p with { Health = found } : p)];
+    }
+}
+
+/// <summary>The <see cref="PartitionImage.LossEpoch"/> of one partition in an event, like <see cref="IndexedHealth"/>.</summary>
+internal sealed record IndexedLossEpoch(int Index, Epoch Epoch)
+{
+    public static ImmutableArray<IndexedLossEpoch> Of(ImmutableArray<PartitionImage> partitions) =>
+        [.. partitions.Where(p => !p.LossEpoch.IsNone).Select(p => new IndexedLossEpoch(p.Index, p.LossEpoch))];
+
+    public static ImmutableArray<PartitionImage> Merge(ImmutableArray<PartitionImage> partitions, ImmutableArray<IndexedLossEpoch> epochs)
+    {
+        if (epochs.IsDefaultOrEmpty) return partitions;
+        var byIndex = epochs.DistinctBy(each => each.Index).ToDictionary(each => each.Index, each => each.Epoch);
+        return [.. partitions.Select(p => byIndex.TryGetValue(p.Index, out var found) ? p with { LossEpoch = found } : p)];
     }
 }
 

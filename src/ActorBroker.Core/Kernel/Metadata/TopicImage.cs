@@ -67,6 +67,11 @@ internal sealed partial record PartitionImage(
     /// an operator had accepted. It is none if that has never happened. See <see cref="MayHaveRevoked"/>.</summary>
     public Epoch UncleanEpoch { get; init; } = Epoch.None;
 
+    /// <summary>The last leader epoch that began with a <see cref="DataLoss"/>, or none. Unlike the loss, it stays after an operator has
+    /// accepted that. Events carry it as <see cref="IndexedLossEpoch"/>.</summary>
+    [NotSent]
+    public Epoch LossEpoch { get; init; } = Epoch.None;
+
     /// <summary>Faults, log positions and data loss. Events carry it as <see cref="IndexedHealth"/>.</summary>
     [NotSent]
     public PartitionHealth Health { get; init; } = PartitionHealth.Healthy;

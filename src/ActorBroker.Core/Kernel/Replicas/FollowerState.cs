@@ -91,7 +91,8 @@ internal sealed class FollowerState : ReplicaState
     /// <param name="lastEpoch">The epoch of this log's last record.</param>
     public bool HasUnverifiableTail(Offset leaderStart, Epoch lastEpoch, PartitionImage partition) =>
         LogStart < LogEnd && LogEnd <= leaderStart && lastEpoch < LeaderEpoch
-        && (HighWatermark < LogEnd || partition.MayHaveRevoked(lastEpoch));
+        && (HighWatermark < LogEnd || partition.MayHaveRevoked(lastEpoch)
+            || partition.Health.Faults.Any(fault => fault.Is(Self, ReplicaFaultKind.Diverged) && fault.IsAccepted));
 
     /// <summary>Notes that the follower continues its log with a response that has these bounds.</summary>
     public void Accept(CompactionBounds leader)

@@ -78,7 +78,7 @@ internal static class PositionRecordCodec
 
     private static byte[] ValueOf(PositionRecord.Snapshot snapshot) => WireWriter.ToBytes(wire =>
     {
-        var isPlain = snapshot.Last == LastUpdate.None; // No broker sends updates below that level.
+        var isPlain = snapshot.Last == LastUpdate.None;
         wire.Int16(isPlain ? PlainVersion : VersionOf(snapshot.Last.Lagging));
         snapshot.Stored.Write(wire);
         if (!isPlain) snapshot.Last.Write(wire);

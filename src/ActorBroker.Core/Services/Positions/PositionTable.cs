@@ -128,7 +128,7 @@ internal sealed class PositionTable
     public PositionDecision Create(PositionKey key, StoredPosition next)
     {
         var position = _positions.GetValueOrDefault(key);
-        var snapshot = new PositionRecord.Snapshot(key, next, LastUpdate.None);
+        var snapshot = new PositionRecord.Snapshot(key, next, new(0, next.LeaderEpoch, ""));
         if (position is null) return new(snapshot);
         if (next.LeaderEpoch < position.LeaderEpoch) return new(ErrorCode.FencedLeaderEpoch);
         // Another leader was new at the same time and has written first, or the write was overtaken by updates.

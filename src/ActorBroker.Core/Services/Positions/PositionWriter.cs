@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Positions;
 /// <remarks>
 /// <code>
 /// state      input                                     effect           next state
-/// Loading    the store has a position                  FindEpochEnd     Verifying (Loaded if the position is new)
+/// Loading    the store has a position                  FindEpochEnd     Verifying (Loaded if the position is new or trusted)
 /// Loading    the store has a further page              Read             Loading
 /// Loading    the store has none (only share groups)    Missing          Loading
 /// Verifying  the end of the last update's epoch        FindEpochEnd     Locating (Loaded if no later leader has loaded it)
@@ -21,8 +21,8 @@ namespace ActorBroker.Core.Positions;
 /// </code>
 /// One write is in flight at a time, so a busy owner combines many changes into one write.
 /// </remarks>
-/// <param name="trustsResets">True for a share group, whose administrator may set a start beyond the epoch of its last leader. Its
-/// position is checked against the log only after a leader has updated it.</param>
+/// <param name="trustsResets">True for a share group, whose administrator may set a start beyond the epoch of its last leader. Such
+/// a position is checked against the log only after a leader has updated it.</param>
 internal sealed class PositionWriter(Epoch leaderEpoch, bool trustsResets)
 {
     /// <summary>A failover or the creation of the store's topic ends within this time, so it causes no warning.</summary>
@@ -171,7 +171,8 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool trustsResets)
         {
             _stateEpoch = stored.Epoch;
             _sequence = last.Sequence;
-            _updatedIn = last.LeaderEpoch;
+            // A share group's position that 0.2.0 has created and never updated has only the epoch of its leader.
+            _updatedIn = trustsResets && last == LastUpdate.None && stored.Epoch == 0 ? stored.LeaderEpoch : last.LeaderEpoch;
             _loaded = new(stored.State, last.Problem, stored.LeaderEpoch) { Lagging = last.Lagging };
         }
         else if (stored.Epoch == _stateEpoch && last.Sequence == _sequence)
@@ -184,7 +185,9 @@ internal sealed class PositionWriter(Epoch leaderEpoch, bool trustsResets)
 
         if (hasMore) _nextPage = stored.State.Ranges[^1].Last + 1;
         else State = States.Verifying;
-        if (hasMore || !(_loaded.IsNew || (trustsResets && _sequence == 0))) Request();
+        // An administrator's reset has no epoch to check, and the log has lost nothing within this leader's own epoch.
+        var isTrusted = trustsResets && _sequence == 0 && (_updatedIn.IsNone || _updatedIn == leaderEpoch);
+        if (hasMore || !(_loaded.IsNew || isTrusted)) Request();
         else Open(_loaded);
     }
 

@@ -72,7 +72,7 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
         return new(
             partition, "unrepairable", from, to,
             $"Unrepairable corruption in {partition}: {OffsetsText(from, to)} on {BrokersText(corrupt)}. {outlook}",
-            "lets consumers continue past these records")
+            "lets consumers continue past these records, and aborts any transaction whose outcome is lost with them")
         {
             Unasked = absent,
         };

@@ -26,6 +26,9 @@ internal sealed class LogUpload(UploadLog request, LocalLog log, BackupEnvironme
 
     private bool HasTime => environment.Time.GetElapsedTime(_started) < WorkTime;
 
+    /// <summary>The bounds leave out what the former chain knows to be deleted, but this log may have other records there.</summary>
+    private Offset OwnStart => Offset.Min(request.Bounds.Start, log.LogStart);
+
     public async Task<LogUploaded> RunAsync()
     {
         try
@@ -33,7 +36,7 @@ internal sealed class LogUpload(UploadLog request, LocalLog log, BackupEnvironme
             var store = await environment.Stores.OpenAsync(request.Url).ConfigureAwait(false);
             await store.CheckSharedAsync(environment.Image.ClusterId, stopped).ConfigureAwait(false);
             await WaitForCommitAsync().ConfigureAwait(false);
-            if (!await IsContinuedAsync(_stored).ConfigureAwait(false)) _stored = NewChain(request.Bounds.Start);
+            if (!await IsContinuedAsync(_stored).ConfigureAwait(false)) _stored = NewChain(OwnStart);
             _stored = _stored with { LeaderEpoch = log.LeaderEpoch };
             await UploadAsync(store).ConfigureAwait(false);
             return new(_stored, _storedBytes, Problem: null);
@@ -58,9 +61,9 @@ internal sealed class LogUpload(UploadLog request, LocalLog log, BackupEnvironme
     /// <summary>False if retention has overtaken the chain, or an unclean election may have replaced some of its records.</summary>
     private async Task<bool> IsContinuedAsync(SegmentChain chain)
     {
-        if (chain.End < request.Bounds.Start || chain.End > request.Bounds.End) return false;
+        if (chain.End < OwnStart || chain.End > request.Bounds.End) return false;
         if (chain.LeaderEpoch == log.LeaderEpoch) return true;
-        if (chain.LastBatch == BatchIdentity.None || chain.End == request.Bounds.Start) return false;
+        if (chain.LastBatch == BatchIdentity.None || chain.End <= request.Bounds.Start) return false;
         var read = await log.ReadAsync(chain.LastBatch.BaseOffset, maxBytes: 1).ConfigureAwait(false);
         return RecordBatchHeader.TryRead(read.Bytes.Span, out var last) && BatchIdentity.Of(last) == chain.LastBatch;
     }

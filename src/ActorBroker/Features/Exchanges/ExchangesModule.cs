@@ -30,7 +30,7 @@ internal sealed class ExchangesModule(
     [
         new CreateExchangeHandler(controller, new(parts.Environment.NewId), parts.Options.Settings),
         new DescribeExchangesHandler(parts.Metadata),
-        new AlterBindingHandler(parts.Metadata, controller),
+        new AlterBindingHandler(queues, controller),
         new DeleteExchangeHandler(controller),
     ];
 

@@ -64,6 +64,8 @@ internal sealed class PartitionMirror(
         if (phase is MirrorPhase.Adopting && (await log.OpenTransactionsAsync().ConfigureAwait(false)).Count > 0)
             throw new IOException("The existing topic has an open transaction, which must end before the topic is adopted.");
         var (end, last) = await log.ReadTailAsync().ConfigureAwait(false);
+        // The next leader may lack the records of a failed attempt, so no report may rely on them.
+        if (log.HighWatermark < end) throw new IOException("This cluster's replicas have not stored the copied records yet.");
         // The source can't have written any of the missing tombstones before the last record of this log.
         if (phase is MirrorPhase.Adopting) _tombstones.IsCurrent(Math.Min(last?.MaxTimestampMs ?? 0, environment.NowMs));
         using var source = openSource();
@@ -99,7 +101,7 @@ internal sealed class PartitionMirror(
             throw new IOException($"The source's high watermark is {read.Committed}, which is below the end of the copy ({end}).");
         }
         var match = read?.From == last.LastOffset && RecordBatchHeader.TryRead(read.Batches.Span, out var same)
-            ? LogTails.Compare(last, same, log.IsCompacted)
+            ? LogTails.Compare(last, same, log.IsCompacted || IsAcceptedLoss(same))
             : TailMatch.Unknown;
         if (match is TailMatch.Different) return new(MirrorFaultKind.Diverged, last.BaseOffset, end);
         if (read?.Committed == end) Progressed(read); // The next read waits until the source has more.
@@ -109,6 +111,9 @@ internal sealed class PartitionMirror(
         var (_, next) = await PeekAsync(end).ConfigureAwait(false);
         return IsResetAt(next, end) ? null : new(MirrorFaultKind.Unverifiable, last.BaseOffset, end);
     }
+
+    /// <summary>Like compaction, an accepted loss leaves a batch without records, which says nothing about the copy.</summary>
+    private static bool IsAcceptedLoss(in RecordBatchHeader batch) => batch is { RecordCount: 0, ResetsProducers: false };
 
     /// <summary>If the source was promoted exactly where this log ends, it was a copy of this log.</summary>
     private static bool IsResetAt(RecordBatchHeader? batch, Offset end) =>

@@ -87,13 +87,7 @@ internal sealed class LocalQueues(
 
             source ??= DefaultSourceOf(command);
             var answer = (RoutesResponse)await controller.AskAsync(command, timeout ?? ControllerTimeout, source).ConfigureAwait(false);
-            if (!answer.Result.IsOk) return answer.Result;
-            // A broker that lacks a new route would confirm its messages as unroutable, and drop them.
-            var addsRoute = command is ControllerCommand.Bind or ControllerCommand.DeclareQueue;
-            var isSpread = await SpreadAsync(Image, addsRoute ? RouteSpreadAttempts : 1).ConfigureAwait(false);
-            return isSpread || !addsRoute
-                ? answer.Result
-                : new(ErrorCode.RequestTimedOut, "The change is stored, but a broker has not applied it yet.");
+            return await SpreadAsync(command, answer.Result).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
@@ -103,6 +97,22 @@ internal sealed class LocalQueues(
         {
             if (temporary is not null && QueuePlace.Of(temporary, Image) is null) _wanted.TryRemove(temporary.Id, out _);
         }
+    }
+
+    /// <summary>Waits until the other serving brokers have a change that this broker has published.</summary>
+    /// <param name="result">The controller's response to the command.</param>
+    /// <returns>The result for the client.</returns>
+    public async Task<ApiResult> SpreadAsync(ControllerCommand command, ApiResult result)
+    {
+        if (!result.IsOk) return result;
+        // A broker that lacks a new route would route confirmed messages without it.
+        var addsRoute = command is ControllerCommand.Bind or ControllerCommand.DeclareQueue;
+        var image = Image;
+        var reached = await Task.WhenAll(image.ServingBrokers.Where(broker => broker.Id != Self)
+            .Select(broker => AwaitImageAsync(broker.Id, image.Version, addsRoute ? RouteSpreadAttempts : 1))).ConfigureAwait(false);
+        return addsRoute && reached.Contains(false)
+            ? new(ErrorCode.RequestTimedOut, "The change is stored, but a broker has not applied it yet.")
+            : result;
     }
 
     /// <summary>Runs a scan, which the caller may read when the task has ended.</summary>
@@ -169,15 +179,7 @@ internal sealed class LocalQueues(
             ? new(queue.User, queue.Owner)
             : CommandSource.None;
 
-    /// <returns>False if a broker that still serves clients has not applied the image.</returns>
-    private async Task<bool> SpreadAsync(MetadataImage image, int attempts)
-    {
-        var others = image.ServingBrokers.Where(broker => broker.Id != Self);
-        var results = await Task.WhenAll(others.Select(broker => AwaitImageAsync(broker.Id, image.Version, attempts)))
-            .ConfigureAwait(false);
-        return !results.Contains(false);
-    }
-
+    /// <returns>False if the broker still serves clients, and has not applied the image.</returns>
     private async Task<bool> AwaitImageAsync(BrokerId broker, long version, int attempts)
     {
         // A fenced broker has lost its lease, so its channels accept no messages.

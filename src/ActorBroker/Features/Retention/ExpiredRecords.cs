@@ -43,6 +43,9 @@ internal sealed class ExpiredRecords : ReceiveActor, IWithTimers
     public sealed record Coordinators(
         Func<BrokerId, ICanTell?> OfGroups, Func<BrokerId, ICanTell?> OfPositions, Func<BrokerId, ICanTell?> OfBackups);
 
+    /// <summary>The published image is now at least as new as the one that made the replica ask.</summary>
+    private sealed record Published(Replica.RecordsExpired Request);
+
     private sealed record TimedOut;
 
     public static Props Props(BrokerParts parts, Coordinators coordinators) =>
@@ -52,9 +55,12 @@ internal sealed class ExpiredRecords : ReceiveActor, IWithTimers
     {
         _parts = parts;
         _coordinators = coordinators;
+        // A replica applies an image before it is published. While the broker starts, the published one has no sinks or backups at all.
         Receive<Replica.RecordsExpired>(expired =>
+            parts.Metadata.WhenAtLeastAsync(parts.Metadata.Newest.Version).PipeTo(Self, success: () => new Published(expired)));
+        Receive<Published>(published =>
         {
-            _requested[expired.Log] = expired.HasDeadLetters;
+            _requested[published.Request.Log] = published.Request.HasDeadLetters;
             if (_open.Count == 0) Continue();
         });
         Receive<NeededFound>(found =>

@@ -26,7 +26,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
     private static readonly TimeSpan AppendTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan TrimInterval = TimeSpan.FromMinutes(1);
 
-    private readonly ScheduledPartition _machine = new();
+    private readonly ScheduledPartition _machine;
     private readonly LocalReplica _log;
     private readonly Epoch _epoch;
     private readonly TopicPartition _target;
@@ -53,6 +53,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
 
     public PartitionScheduler(Leadership partition, TopicPartition target, SchedulingEnvironment environment)
     {
+        _machine = new(partition.Epoch);
         _log = partition.Log;
         _epoch = partition.Epoch;
         _target = target;

@@ -202,12 +202,16 @@ internal sealed partial class DataDirectories : IDataDirectories
 
     public void AcknowledgeLoss(TopicPartition partition, TopicId topic) => _losses.Remove(topic, partition.Partition);
 
-    /// <summary>Renames the folders of stray partitions, which the metadata does not have: their files are kept, but a new topic
-    /// of that name does not use them. If a directory could not be opened, partitions without a folder are expected to be
-    /// there.</summary>
+    /// <summary>Renames the folders of stray partitions, which the metadata does not have, so that a new topic of that name does not use
+    /// them. If a directory could not be opened, partitions without a folder are expected to be there.</summary>
+    /// <remarks>A folder expires like quarantined records if the metadata says that its replica was removed. Any other one may be the only
+    /// copy of a log, and stays.</remarks>
     public void RenameStrays(ReplicaPlan plan)
     {
         var known = plan.Replicas.ToDictionary(a => a.Partition, a => a.Topic);
+        var wasRemoved = plan.Removed();
+        var nowMs = NowMs;
+        var expiresMs = nowMs + Math.Min(plan.QuarantineMs, long.MaxValue - nowMs);
         _losses.KeepOnly(known.Select(replica => (replica.Value, replica.Key.Partition)));
         foreach (var directory in _directories) Guarded(directory, RenameStraysOf);
         lock (_gate)
@@ -220,14 +224,17 @@ internal sealed partial class DataDirectories : IDataDirectories
             foreach (var partition in directory.Vanished)
                 if (!known.ContainsKey(partition) && !directory.Has(partition))
                     directory.Forget(partition);
-            foreach (var found in directory.Found.Where(found => directory.Has(found.Partition)))
+            foreach (var found in directory.Found)
             {
+                // The older of two copies is renamed already, or will be. That may happen at any time, so the order of the checks matters.
+                if (directory.HasDeferred(found.Partition) || !directory.Has(found.Partition)) continue;
                 // A folder without a topic id belongs to the topic with its name.
                 if (known.TryGetValue(found.Partition, out var topic) && (found.TopicId.IsNone || found.TopicId == topic))
                     continue;
+                var expires = wasRemoved(found.TopicId, found.Partition.Partition);
                 try
                 {
-                    if (found.HasFolder) directory.RenameStray(found.Partition, found.TopicId.ToString());
+                    if (found.HasFolder) directory.RenameStray(found.Partition, found.TopicId.ToString(), expires ? expiresMs : null);
                     else directory.Forget(found.Partition);
                 }
                 catch (LogStorageException e) when (!LogStorageException.IsOfDisk(e) && _files.DirectoryExists(directory.Path))
@@ -235,8 +242,13 @@ internal sealed partial class DataDirectories : IDataDirectories
                     Log.RenameStrayFailed(_logger, e, found.Directory);
                     continue;
                 }
-                lock (_gate) _homes.Remove(found.Partition, out _);
-                if (found.HasFolder) Log.Stray(_logger, found.Directory, found.Partition);
+                lock (_gate)
+                {
+                    _homes.Remove(found.Partition, out _);
+                    _withDeleted.Add(directory);
+                }
+                if (found.HasFolder && expires) Log.Obsolete(_logger, found.Directory, found.Partition, plan.QuarantineMs);
+                else if (found.HasFolder) Log.Stray(_logger, found.Directory, found.Partition);
             }
         }
     }
@@ -280,11 +292,18 @@ internal sealed partial class DataDirectories : IDataDirectories
         lock (_gate)
         {
             _targets.Remove(partition);
+            _unopened.Remove(partition);
             if (!_homes.Remove(partition, out home)) return;
-            _withDeleted.Add(home);
         }
-        // In a failed directory, the next start renames the folder as a stray.
-        if (!HasFailed(home.Path)) FailIfFlushFails(home, () => home.Delete(partition, topic));
+        try
+        {
+            // In a failed directory, the next start renames the folder as a stray.
+            if (!HasFailed(home.Path)) FailIfFlushFails(home, () => home.Delete(partition, topic));
+        }
+        finally
+        {
+            lock (_gate) _withDeleted.Add(home);
+        }
     }
 
     /// <summary>The directories with their open logs, in the order of <c>log.dirs</c>.</summary>
@@ -325,7 +344,7 @@ internal sealed partial class DataDirectories : IDataDirectories
         }
     }
 
-    /// <summary>Retries the deletions and moves that had to wait for a file in use, and logs a failure.</summary>
+    /// <summary>Retries the deletions and moves that had to wait, and logs a failure.</summary>
     public void RetryDeferred(LogDirectory directory)
     {
         if (!directory.HasDeferred()) return;
@@ -345,15 +364,17 @@ internal sealed partial class DataDirectories : IDataDirectories
     {
         lock (_gate)
             if (!_withDeleted.Remove(directory)) return;
+        var isDone = false;
         try
         {
-            FailIfFlushFails(directory, directory.RemoveDeleted);
+            FailIfFlushFails(directory, () => isDone = directory.RemoveDeleted(NowMs));
         }
         catch (LogStorageException e)
         {
-            lock (_gate) _withDeleted.Add(directory);
             Log.RemoveFailed(_logger, e, directory.Path);
         }
+        if (!isDone)
+            lock (_gate) _withDeleted.Add(directory);
         if (directory.Reserve.IsFull) CheckRoom(directory); // Whoever sees the free space expects writes to succeed.
     }
 

@@ -36,6 +36,9 @@ internal static class DuplicatePartitions
         directory.Superblock.Save();
     }
 
+    public static bool HasNewerCopy(IEnumerable<LogDirectory> directories, TopicPartition partition) =>
+        directories.Any(directory => directory.Superblock.Current.Partitions.GetValueOrDefault(partition) is { IsNewerCopy: true });
+
     /// <summary>Clears those records after <see cref="Resolve"/> has seen all directories.</summary>
     public static void ClearNewerCopies(IReadOnlyList<LogDirectory> directories)
     {

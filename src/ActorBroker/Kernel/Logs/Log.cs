@@ -6,8 +6,14 @@ namespace ActorBroker.Logs;
 internal static partial class Log
 {
     [LoggerMessage(6001, LogLevel.Warning,
-        "{Directory}: partition {Partition} does not belong to any topic; renaming its directory with the suffix -stray")]
+        "{Directory}: the metadata gives this broker no replica of {Partition}; renaming its directory with the suffix -stray. It is kept, "
+        + "because it may be the only copy")]
     public static partial void Stray(ILogger log, string directory, TopicPartition partition);
+
+    [LoggerMessage(6013, LogLevel.Information,
+        "{Directory}: this replica of {Partition} has been removed; renaming its directory with the suffix -stray, and deleting it in "
+        + "{RetentionMs} ms")]
+    public static partial void Obsolete(ILogger log, string directory, TopicPartition partition, long retentionMs);
 
     [LoggerMessage(6011, LogLevel.Warning, "{Partition}: compaction failed; retrying in {Delay}")]
     public static partial void CompactionFailed(ILogger log, Exception cause, TopicPartition partition, TimeSpan delay);

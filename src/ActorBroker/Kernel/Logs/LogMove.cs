@@ -34,7 +34,8 @@ internal sealed class LogMove(DataDirectories directories, PartitionLog log, Log
     {
         lock (_gate)
         {
-            if (_hasEnded || !target.Incoming.Complete(_copy!, directories.NextPlacement)) return false;
+            var isNewerCopy = DuplicatePartitions.HasNewerCopy(directories.All, log.Partition);
+            if (_hasEnded || !target.Incoming.Complete(_copy!, directories.NextPlacement, isNewerCopy)) return false;
             _hasEnded = true; // From now on the copy may be the only folder of the partition.
             directories.Rehome(_copy!, target);
             return true;

@@ -18,6 +18,12 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
 
     public IEnumerable<Replica.Assign> Replicas => _topics.Values.SelectMany(replicas => replicas);
 
+    /// <inheritdoc cref="LogConfig.QuarantineMs"/>
+    public long QuarantineMs => BrokerConfigs.LogQuarantineRetentionMs.Of(settings);
+
+    /// <inheritdoc cref="RemovedReplicas.Of"/>
+    public Func<TopicId, int, bool> Removed() => _image.Removed.Of(broker);
+
     /// <summary>Changes the plan to that of a later image. A change of broker configs concerns all topics.</summary>
     /// <returns>The replicas that are new or changed, and those that are not in the plan any more.</returns>
     public (List<Replica.Assign> Assigned, List<Replica.Assign> Removed) Update(MetadataImage image)
@@ -53,7 +59,7 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
             IsMirrored = rules.IsMirrored,
             IsBeingAdopted = image.Mirrors.Topic(topic.Id)?.Phase is MirrorPhase.Adopting,
             RestoredAtMs = image.Mirrors.RestoredAtMs(topic.Id),
-            QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings),
+            QuarantineMs = QuarantineMs,
         };
         var replicated = log with { IsReplicated = true };
         return

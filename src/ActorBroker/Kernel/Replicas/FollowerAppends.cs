@@ -18,6 +18,9 @@ internal sealed class FollowerAppends(
 
     private bool _isThrottled;
 
+    /// <summary>The data directory whose fetcher has this partition.</summary>
+    private string? _directory;
+
     /// <summary>The <see cref="Cleaned"/> offsets that the fetcher knows.</summary>
     private (Offset LogStart, Offset UpTo) _reported;
 
@@ -58,13 +61,15 @@ internal sealed class FollowerAppends(
         environment.Fetchers.Tell(new ReplicaFetchers.Cleaned(replica.Id, _reported.LogStart, _reported.UpTo), replica.Actor);
     }
 
-    /// <summary>Begins to lower a log start that is above the leader's. Responses and repairs take the further steps.</summary>
+    /// <summary>Changes to the fetcher of the directory that the log has moved to. Also begins to lower a log start that is above the
+    /// leader's. Responses and repairs take the further steps.</summary>
     public void Maintained()
     {
         ReportCleaned();
         if (disk.IsFull) return;
         follower.CompareStarts(PartitionLog.ExpiredBelow);
-        if (follower.FetchOffset < follower.LogEnd && _unflushed is null) Follow();
+        var hasMoved = _directory is not null && _directory != environment.Logs.DirectoryOf(replica.Partition);
+        if ((hasMoved || follower.FetchOffset < follower.LogEnd) && _unflushed is null) Follow();
         else LowerLogStart();
     }
 
@@ -89,12 +94,9 @@ internal sealed class FollowerAppends(
             case FetchOutcome.Truncate: Truncate(fetched, TruncationOffset(fetched)); break;
             default:
                 // The response has the bounds of the leader's log.
-                if (follower.LogEnd < fetched.LogStart)
-                {
+                if (follower.LogEnd >= fetched.LogStart) Truncate(fetched, fetched.HighWatermark);
+                else if (TryRestart(fetched))
                     Log.RestartsLog(environment.Log, replica.Partition, follower.LogEnd, fetched.LogStart, follower.Leader);
-                    Restart(fetched);
-                }
-                else Truncate(fetched, fetched.HighWatermark);
                 break;
         }
     }
@@ -122,6 +124,7 @@ internal sealed class FollowerAppends(
     private void Follow()
     {
         _reported = Cleaned;
+        _directory = environment.Logs.DirectoryOf(replica.Partition);
         var position = new FollowedPartition(
             replica.Topic, replica.Partition.Partition, follower.LeaderEpoch, follower.FetchOffset, PartitionLog.LastEpoch)
         {
@@ -130,10 +133,7 @@ internal sealed class FollowerAppends(
             IsThrottled = _isThrottled,
         };
         environment.Fetchers.Tell(
-            new ReplicaFetchers.Follow(replica.Id, replica.Partition, follower.Leader, position, replica.Actor)
-            {
-                Directory = environment.Logs.DirectoryOf(replica.Partition),
-            },
+            new ReplicaFetchers.Follow(replica.Id, replica.Partition, follower.Leader, position, replica.Actor) { Directory = _directory },
             replica.Actor);
     }
 
@@ -142,14 +142,14 @@ internal sealed class FollowerAppends(
         if (follower.MissesRemovals(
             fetched.Compaction, PartitionLog.Compaction.RemovedBelow, hasOpenTransaction: !PartitionLog.FirstOpenTransaction.IsNone))
         {
-            Log.MissesRemovals(environment.Log, replica.Partition, follower.LogEnd, follower.Leader, fetched.Compaction.RemovedBelow);
-            Restart(fetched);
+            if (TryRestart(fetched))
+                Log.MissesRemovals(environment.Log, replica.Partition, follower.LogEnd, follower.Leader, fetched.Compaction.RemovedBelow);
             return;
         }
         if (follower.HasUnverifiableTail(fetched.LogStart, PartitionLog.LastEpoch, health.Image))
         {
-            Log.RestartsLog(environment.Log, replica.Partition, follower.LogEnd, fetched.LogStart, follower.Leader);
-            Restart(fetched);
+            if (TryRestart(fetched))
+                Log.RestartsLog(environment.Log, replica.Partition, follower.LogEnd, fetched.LogStart, follower.Leader);
             return;
         }
         follower.Accept(fetched.Compaction);
@@ -167,10 +167,11 @@ internal sealed class FollowerAppends(
             return;
         }
         // The log start may be within a batch after DeleteRecords. A log without undeleted records then starts with the whole batch.
+        // Such a log also remembers its last epoch, which a leader from an unclean election may never have had.
         var isEmpty = PartitionLog.LogEndOffset <= Offset.Max(PartitionLog.LogStartOffset, fetched.LogStart);
-        if (isEmpty && RecordBatchHeader.TryRead(fetched.Records.Span, out var first)
-            && first.BaseOffset < follower.LogEnd && first.NextOffset > fetched.FetchOffset)
-            StartAt(first.BaseOffset, fetched);
+        if (isEmpty && RecordBatchHeader.TryRead(fetched.Records.Span, out var first) && first.NextOffset > fetched.FetchOffset
+            && (first.BaseOffset < follower.LogEnd || first.LeaderEpoch < PartitionLog.Epochs.Latest))
+            StartAt(Offset.Min(first.BaseOffset, follower.LogEnd), fetched);
         else Write(fetched);
     }
 
@@ -183,7 +184,7 @@ internal sealed class FollowerAppends(
 
     private void Write(FetchedPartition fetched)
     {
-        if (!PartitionLog.TryStageFromLeader(fetched.Records, environment.NowMs))
+        if (!PartitionLog.TryStageFromLeader(fetched.Records, environment.NowMs, follower.LeaderEpoch))
         {
             Log.InvalidFetchedRecords(environment.Log, replica.Partition, fetched.FetchOffset, follower.Leader);
             Processed(fetched, succeeded: false);
@@ -289,12 +290,21 @@ internal sealed class FollowerAppends(
     }
 
     /// <summary>Deletes all records, so that the follower copies the leader's log from its start.</summary>
-    private void Restart(FetchedPartition fetched) =>
+    /// <returns>False if the log has the only copy of committed records. The response is refused then.</returns>
+    private bool TryRestart(FetchedPartition fetched)
+    {
+        if (health.KeepsDiverged)
+        {
+            Processed(fetched, succeeded: false);
+            return false;
+        }
         Truncate(fetched, () => PartitionLog.ResetTo(fetched.LogStart, environment.NowMs), () =>
         {
             follower.Restarted(PartitionLog.LogEndOffset);
             Processed(fetched, succeeded: true);
         });
+        return true;
+    }
 
     private void Truncate(FetchedPartition fetched, Action truncate, Action truncated) =>
         disk.TryRun("truncating", truncate, succeeded =>

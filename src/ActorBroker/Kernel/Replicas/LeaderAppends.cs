@@ -20,6 +20,8 @@ internal sealed class LeaderAppends
     /// <summary>From this size on, the staged appends are written before the next message.</summary>
     private const int MaxStagedBytes = 1 << 20;
 
+    private const string InDoubt = "The partition has lost records while a transaction of this producer was open. Abort the transaction.";
+
     private readonly ReplicaEnvironment _environment;
     private readonly IActorRef _replica;
     private readonly LeaderState _leader;
@@ -67,6 +69,9 @@ internal sealed class LeaderAppends
     /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => _disk.PartitionLog!;
 
+    /// <inheritdoc cref="Core.Metadata.PartitionImage.LossEpoch"/>
+    public Epoch LossEpoch { get; init; } = Epoch.None;
+
     /// <summary>The number of appends with acks=all that wait for followers.</summary>
     public int UncommittedCount => _uncommitted.Count;
 
@@ -94,6 +99,12 @@ internal sealed class LeaderAppends
     /// <inheritdoc cref="ConditionalAppends.Forget"/>
     public void ForgetKeys() => _conditions.Forget();
 
+    /// <summary>Returns whether the marker of an open transaction may have been lost. It would then share the outcome of its producer's
+    /// next one. So it takes no more records, and any marker aborts it.</summary>
+    /// <param name="first">The offset at which the transaction begins, or none.</param>
+    public bool IsInDoubt(Offset first) =>
+        !first.IsNone && !LossEpoch.IsNone && PartitionLog.Epochs.At(Offset.Max(first, PartitionLog.LogStartOffset)) < LossEpoch;
+
     private void Check(AppendRequest request)
     {
         if (PartitionLog.Config.IsMirrored || request.Origin is AppendOrigin.Mirror)
@@ -109,6 +120,7 @@ internal sealed class LeaderAppends
         var result = PartitionLog.Producers.Check(request.Header);
         if (result.IsDuplicate) AnswerAfter(new(request, result.Earlier.BaseOffset, result.Earlier.LastOffset + 1, Bytes: 0));
         else if (request.TransactionalId is not null && _transactions.Delays(request)) return;
+        else if (ContinuesDoubtful(request.Header)) request.Refused(ErrorCode.TransactionAbortable, InDoubt);
         else if (result.IsGap)
             request.Refused(_refused.ErrorForGap(request.Header, result.Earlier.LastOffset < _leader.EpochStart, _environment.Now));
         else if (!result.MayAppend) request.Refused(result.Error);
@@ -118,6 +130,9 @@ internal sealed class LeaderAppends
             AnswerAfter(new(request, Offset.None, PartitionLog.NextOffset, Bytes: 0, conflict.Records[0]));
         else Stage(request);
     }
+
+    private bool ContinuesDoubtful(in RecordBatchHeader batch) =>
+        batch.Attributes.IsTransactional && IsInDoubt(PartitionLog.Producers.OpenTransactionOf(batch.ProducerId));
 
     /// <summary>Coordinators and the delivery of delayed records write what a broker has already accepted.</summary>
     private bool IsOfNewProducer(AppendRequest request) =>
@@ -202,16 +217,28 @@ internal sealed class LeaderAppends
     /// <summary>Ends a transaction in this partition.</summary>
     private void AddMarker(AppendRequest request)
     {
-        var error = ControlRecord.Of(request.Batch.Span) is { } marker
-            ? PartitionLog.Producers.Check(request.Header, marker.CoordinatorEpoch)
-            : ErrorCode.InvalidRecord;
+        var marker = ControlRecord.Of(request.Batch.Span);
+        var error = marker is { } valid ? PartitionLog.Producers.Check(request.Header, valid.CoordinatorEpoch) : ErrorCode.InvalidRecord;
+        var doubtful = marker is { Type: ControlRecordType.Commit } && ContinuesDoubtful(request.Header) ? marker : null;
+        // The old transaction may look open only because its marker is corrupt. The coordinator retries until that is settled.
+        if (error == ErrorCode.None && doubtful is not null && PartitionLog.Damage.IsStale) error = ErrorCode.KafkaStorageError;
         if (error != ErrorCode.None)
         {
             request.Refused(error);
             return;
         }
+        if (doubtful is { } commit) TurnIntoAbort(request, commit);
         Stage(request);
         foreach (var waiting in _transactions.TakeAtMarker(request.Header.ProducerId)) Check(waiting);
+    }
+
+    /// <summary>The request's header stays valid except for its CRC, which the log takes from the bytes.</summary>
+    private void TurnIntoAbort(AppendRequest request, ControlRecord commit)
+    {
+        var header = request.Header;
+        Log.CommitInDoubt(_environment.Log, PartitionLog.Partition, PartitionLog.Producers.OpenTransactionOf(header.ProducerId));
+        var abort = commit with { Type = ControlRecordType.Abort };
+        request.Batch = abort.ToBatch(header.MaxTimestampMs, header.ProducerId, header.ProducerEpoch);
     }
 
     /// <summary>Refuses the staged appends, when the actor ends before it has written them.</summary>

@@ -167,6 +167,17 @@ internal static partial class Log
     [LoggerMessage(6033, LogLevel.Information, "{Partition} has moved to {Folder}")]
     public static partial void Moved(ILogger log, TopicPartition partition, string folder);
 
+    [LoggerMessage(2091, LogLevel.Warning,
+        "{Partition}: the transaction that begins at offset {First} was open when the log lost its last records, so it can only be "
+        + "aborted. read_committed consumers wait until its producer ends a transaction in this partition, or you run 'actorbroker "
+        + "transactions abort' with --topic, --partition and --start-offset")]
+    public static partial void TransactionInDoubt(ILogger log, TopicPartition partition, Offset first);
+
+    [LoggerMessage(2092, LogLevel.Warning,
+        "{Partition}: aborted the transaction that begins at offset {First} although its producer has committed, because the lost records "
+        + "may have included its abort marker")]
+    public static partial void CommitInDoubt(ILogger log, TopicPartition partition, Offset first);
+
     [LoggerMessage(2090, LogLevel.Warning, "Partition {Partition} is offline until its log can be reopened: {Cause}")]
     public static partial void Reopening(ILogger log, TopicPartition partition, string cause);
 }

@@ -73,6 +73,7 @@ internal sealed partial class ReplicaActor
         {
             if (hasMoved) Log.Moved(_environment.Log, _replica!.Partition, _disk.PartitionLog!.Directory);
             ReportStorage(); // The former directory may be full.
+            if (hasMoved && _state is FollowerState) _followerAppends!.Maintained();
             asker.Tell(new Replica.LogSwitched(move, hasMoved, failure), Self);
         });
     }
@@ -113,7 +114,7 @@ internal sealed partial class ReplicaActor
     private void RunRepairStep(Replica.RepairStep step)
     {
         var asker = _asker;
-        if (_state is null or OfflineState || _isStopping || _disk!.PartitionLog != step.Log)
+        if (_state is null or OfflineState || _isStopping || _disk!.PartitionLog != step.Log || _health!.HasUnconfirmedDamage)
         {
             asker.Tell(new Replica.RepairStepDone(false), Self);
             return;

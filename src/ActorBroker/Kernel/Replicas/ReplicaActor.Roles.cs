@@ -138,13 +138,18 @@ internal sealed partial class ReplicaActor
     {
         StopFetching();
         _leaderAppends = new LeaderAppends(
-            _environment, Self, leader, _disk!, _refused, new ConditionalAppends(_replica!, _disk!, _keys!), _producerMemory);
+            _environment, Self, leader, _disk!, _refused, new ConditionalAppends(_replica!, _disk!, _keys!), _producerMemory)
+        {
+            LossEpoch = _assigned!.Image.LossEpoch,
+        };
         _isr = new IsrProposer(_environment, _replica!, leader, Timers, Context.Parent);
         if (_disk!.PartitionLog!.Epochs.Latest < leader.LeaderEpoch) _disk.PartitionLog.BeginEpoch(leader.LeaderEpoch);
         _replica!.Led = new(leader.LeaderEpoch, leader.EpochStart, _environment.Now);
         _environment.Replicas.RoleChanges.AddLeader(_replica.Partition);
         Log.Leads(
             _environment.Log, _replica.Partition, leader.LeaderEpoch, leader.LogStart, leader.LogEnd, leader.HighWatermark);
+        if (_disk.PartitionLog is { Config.IsMirrored: false, FirstOpenTransaction: var first } && _leaderAppends.IsInDoubt(first))
+            Log.TransactionInDoubt(_environment.Log, _replica.Partition, first);
         _isr.WarnIfAlone();
         _isr.RetryPending();
     }

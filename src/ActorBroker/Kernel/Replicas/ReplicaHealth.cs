@@ -33,6 +33,7 @@ internal sealed class ReplicaHealth
 
     private bool _hasRequestedRebuild;
     private bool _hadBadPrefix;
+    private bool _isRepairWaiting;
 
     public ReplicaHealth(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk, Replica.Assign assigned)
     {
@@ -61,8 +62,16 @@ internal sealed class ReplicaHealth
     /// come.</summary>
     public bool LacksProducerState => PartitionLog.Damage.IsStale && _assigned.Image.Replicas.Length > 1;
 
+    /// <summary>True while the log has committed records that its leader lacks, and no operator has accepted their loss.</summary>
+    public bool KeepsDiverged => _diverged is { } range && PartitionLog.LogEndOffset > Offset.Max(range.From, PartitionLog.LogStartOffset)
+        && !Recorded(ReplicaFaultKind.Diverged).Any(fault => fault.IsAccepted);
+
     /// <summary>The controller's latest record of the partition.</summary>
     public PartitionImage Image => _assigned.Image;
+
+    /// <summary>Repairs must wait, because an uncommitted tail may diverge, and a copied batch's epoch would hide that.</summary>
+    public bool HasUnconfirmedDamage =>
+        !Image.Isr.Contains(Self) && PartitionLog.Damage.Ranges is [.., var last] && last.To > PartitionLog.HighWatermark;
 
     private PartitionLog PartitionLog => _disk.PartitionLog!;
 
@@ -95,7 +104,7 @@ internal sealed class ReplicaHealth
         if (canRebuild && !_hasRequestedRebuild) _replica.Actor.Tell(Replica.Maintain.Instance, _replica.Actor);
         _hasRequestedRebuild = canRebuild;
         var hasBadPrefix = PartitionLog.HasBadPrefix;
-        if (hasBadPrefix && !_hadBadPrefix) RequestRepair();
+        if ((hasBadPrefix && !_hadBadPrefix) || (_isRepairWaiting && !HasUnconfirmedDamage)) RequestRepair();
         _hadBadPrefix = hasBadPrefix;
         var ranges = PartitionLog.Damage.Ranges;
         if (ranges == _corrupt) return;
@@ -165,7 +174,8 @@ internal sealed class ReplicaHealth
 
     private void RequestRepair()
     {
-        if (PartitionLog.NeedsRepair)
+        _isRepairWaiting = HasUnconfirmedDamage;
+        if (PartitionLog.NeedsRepair && !_isRepairWaiting)
             _environment.Repairer.Tell(new RepairRequest(_replica.Actor, PartitionLog, _assigned.Image), _replica.Actor);
     }
 

@@ -20,25 +20,18 @@ internal sealed class LogReporter : ReceiveActor, IWithTimers
 
     private static readonly TimeSpan LossInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The reports go on for this long after an operator has accepted the loss.</summary>
-    private static readonly TimeSpan AfterAcceptance = TimeSpan.FromMinutes(1);
-
     /// <summary>A consumer may commit later records while a report of the high watermark is on its way.</summary>
     private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(2);
 
     private readonly BrokerParts _parts;
     private readonly Func<BrokerId, ICanTell?> _groupsAt;
     private readonly Func<BrokerId, ICanTell?> _positionsAt;
-    private readonly Dictionary<TopicIdPartition, Loss> _losses = [];
+    private readonly ReportedLosses _losses;
     private MetadataImage _image = MetadataImage.Empty;
 
     private sealed record ReportStarts;
 
     private sealed record ReportLosses;
-
-    /// <param name="From">The first lost offset, or none if it is unknown.</param>
-    /// <param name="Until">When the reports end, or null until the loss is accepted.</param>
-    private sealed record Loss(Offset From, TimeSpan? Until);
 
     public static Props Props(BrokerParts parts, Func<BrokerId, ICanTell?> groupsAt, Func<BrokerId, ICanTell?> positionsAt) =>
         Akka.Actor.Props.Create(() => new LogReporter(parts, groupsAt, positionsAt));
@@ -46,6 +39,7 @@ internal sealed class LogReporter : ReceiveActor, IWithTimers
     public LogReporter(BrokerParts parts, Func<BrokerId, ICanTell?> groupsAt, Func<BrokerId, ICanTell?> positionsAt)
     {
         _parts = parts;
+        _losses = new(parts.Options.Id);
         _groupsAt = groupsAt;
         _positionsAt = positionsAt;
         Receive<MetadataImage>(Update);
@@ -74,19 +68,9 @@ internal sealed class LogReporter : ReceiveActor, IWithTimers
         // A mirror fetches its lost records again, and its groups' offsets may be ahead of the copy.
         foreach (var topic in image.TopicsChangedSince(_image).Select(change => change.Now).OfType<TopicImage>())
             foreach (var partition in topic.IsInternal || image.MirrorOf(topic.Name) is not null ? [] : topic.Partitions)
-                hasNews |= Update(new(topic.Id, partition.Index), partition);
+                hasNews |= _losses.Update(new(topic.Id, partition.Index), partition, Now);
         _image = image;
         if (hasNews) SendLosses();
-    }
-
-    /// <returns>True if the partition has a loss to report.</returns>
-    private bool Update(TopicIdPartition log, PartitionImage partition)
-    {
-        if (partition.Health.HasLoss && partition.Replicas.Contains(_parts.Options.Id))
-            _losses[log] = new(partition.Health.Losses is [.., var last] ? last.From : Offset.None, Until: null);
-        else if (_losses.TryGetValue(log, out var loss) && loss.Until is null) _losses[log] = loss with { Until = Now + AfterAcceptance };
-        else return false;
-        return true;
     }
 
     private IEnumerable<LogStart> Starts() =>
@@ -97,23 +81,22 @@ internal sealed class LogReporter : ReceiveActor, IWithTimers
 
     private void SendLosses()
     {
-        foreach (var (log, loss) in _losses)
-            if (loss.Until < Now || _image.Topic(log.Topic) is null) _losses.Remove(log);
-        if (_losses.Count > 0) Timers.StartSingleTimer(new ReportLosses(), new ReportLosses(), LossInterval);
+        var losses = _losses.Due(_image, Now);
+        if (losses.Count > 0) Timers.StartSingleTimer(new ReportLosses(), new ReportLosses(), LossInterval);
         // Without the lease, another broker may lead, and its log may be longer.
         if (!_parts.Metadata.Lease.IsHeld) return;
-        foreach (var ends in _losses.SelectMany(each => EndsOf(each.Key, each.Value)).Chunk(LogsPerMessage))
+        foreach (var ends in losses.SelectMany(loss => EndsOf(loss.Log, loss.From)).Chunk(LogsPerMessage))
         {
             Send(new([], [.. ends]), TopicImage.ConsumerOffsets, _groupsAt);
             Send(new([], [.. ends]), TopicImage.ShareGroupState, _positionsAt);
         }
     }
 
-    private ImmutableArray<LogEndAfterLoss> EndsOf(TopicIdPartition log, Loss loss)
+    private ImmutableArray<LogEndAfterLoss> EndsOf(TopicIdPartition log, Offset lostFrom)
     {
         if (!_parts.Replicas.TryFind(log.Topic, log.Partition, out var replica) || replica.Led is not { } led) return [];
         if (_image.Partition(replica.Partition)?.LeaderEpoch != led.Epoch) return [];
-        var resumeAt = loss.From.IsNone ? led.LogEnd : Offset.Min(loss.From, led.LogEnd);
+        var resumeAt = lostFrom.IsNone ? led.LogEnd : Offset.Min(lostFrom, led.LogEnd);
         return
         [
             new(log, led.Epoch, led.LogEnd, (long)(Now - led.At).TotalMilliseconds, resumeAt),

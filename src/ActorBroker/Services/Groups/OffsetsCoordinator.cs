@@ -31,6 +31,9 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
     private StoredGroups _recovered = new();
     private long _lastGroup;
 
+    /// <summary>False while the recovered state has records above the high watermark, which may even have deleted a group.</summary>
+    private bool _isCommitted;
+
     /// <summary>The event of a record.</summary>
     /// <param name="ProducerId">The producer whose transaction contains the record, or null outside of a transaction.</param>
     private sealed record RecordStored(OffsetsRecord Record, long? ProducerId, bool IsCommitted);
@@ -48,7 +51,10 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
             case RecordStored(OffsetsRecord.OffsetCommitted offset, { } producer, _): _recovered.ApplyPending(offset, producer); break;
             case RecordStored(var record, _, var isCommitted): _recovered.Apply(record, isCommitted); break;
             case JournalReplay.TransactionEnded ended: _recovered.EndTransaction(ended.ProducerId, ended.Commits, ended.IsCommitted); break;
-            case GroupInput.LogCommitted: _recovered.MarkCommitted(); break;
+            case GroupInput.LogCommitted:
+                _isCommitted = true;
+                _recovered.MarkCommitted();
+                break;
             case RecoveryCompleted:
                 foreach (var (producer, groups) in _recovered.Transactions) _transactions.Add(producer, groups);
                 foreach (var stored in _recovered.Groups)
@@ -68,6 +74,7 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
             case GroupRequest request: Route(request); break;
             case GroupInput.TransactionEnded ended: EndTransaction(ended); break;
             case GroupInput.LogCommitted committed:
+                _isCommitted = true;
                 foreach (var stored in _unstable.Values) RestoreGroup(stored);
                 _unstable.Clear();
                 TellAll(committed);
@@ -77,7 +84,7 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
                 if (!_transactions.TryAdd(producer, [group])) _transactions[producer].Add(group);
                 break;
             case ListGroupsQuery query: query.Complete(_listings.Values); break;
-            case FindConsumed find when _unstable.Count == 0:
+            case FindConsumed find when _isCommitted:
                 ConsumedQuery.Send(find, Sender, environment.Metadata.Current, _groups);
                 break;
             case FindNeeded find: Route(new RedriveQuery(find, Sender, environment.Metadata.Current)); break;

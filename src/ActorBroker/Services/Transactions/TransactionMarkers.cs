@@ -29,7 +29,7 @@ internal sealed class TransactionMarkers(
         var batch = new ControlRecord(type, coordinatorEpoch)
             .ToBatch(time.GetUtcNow().ToUnixTimeMilliseconds(), producer.Id, producer.Epoch);
         var coordinators = Array.Find(participants, each => each.Topic == partition.Topic);
-        var append = new MarkerAppend(coordinators, partition.Partition, new(producer.Id, commits), pool)
+        var append = new MarkerAppend(coordinators, partition.Partition, producer.Id, pool)
         {
             Batch = batch,
             Acks = -1,
@@ -40,7 +40,7 @@ internal sealed class TransactionMarkers(
         return append.Done;
     }
 
-    private sealed class MarkerAppend(LocalCoordinators? coordinators, int partition, GroupInput.TransactionEnded ended, WorkPool? pool)
+    private sealed class MarkerAppend(LocalCoordinators? coordinators, int partition, long producerId, WorkPool? pool)
         : AppendRequest(AppendOrigin.Control)
     {
         private readonly Promise<ErrorCode> _done = new(pool);
@@ -50,9 +50,10 @@ internal sealed class TransactionMarkers(
         protected override void Answered()
         {
             // Here, on the replica's thread, the message follows the answers to the offsets of the transaction. A coordinator that starts
-            // later reads the marker from the log.
+            // later reads the marker from the log. After a data loss, the replica may have stored an abort instead of a commit.
+            var commits = ControlRecord.Of(Batch.Span) is { Type: ControlRecordType.Commit };
             if (Error == ErrorCode.None && coordinators is not null && coordinators.TryFind(partition, out var coordinator))
-                coordinator.Tell(ended, ActorRefs.NoSender);
+                coordinator.Tell(new GroupInput.TransactionEnded(producerId, commits), ActorRefs.NoSender);
             _done.Set(Error);
         }
     }

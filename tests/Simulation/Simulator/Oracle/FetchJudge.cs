@@ -54,11 +54,13 @@ internal sealed class FetchJudge(PartitionLedger ledger)
     /// <summary>Judges a read_committed response that has passed <see cref="Judge"/>.</summary>
     public string? JudgeTransactions(List<RawBatch> batches, FetchResponse.AbortedTransaction[] aborted)
     {
-        if (ledger.HasLostMarker) return null;
+        if (ledger is { HasLostMarker: true, HasUnknowableLoss: true }) return null;
         var delivered = Delivered(batches, aborted).ToHashSet();
         foreach (var batch in batches.Where(each => each.Header is { RecordCount: > 0, Attributes.IsControl: false }))
         {
             if (!batch.Header.Attributes.IsTransactional || ledger.Find(batch) is not { State: BatchState.Committed } written) continue;
+            if (written.WasAborted && delivered.Contains(batch)) return $"{batch} as committed, although its transaction was aborted";
+            if (ledger.HasLostMarker) continue; // A replica that can't tell the outcome aborts the transaction.
             var outcome = ledger.OutcomeOf(written);
             var isCommitted = outcome == ControlRecordType.Commit;
             if (delivered.Contains(batch) == isCommitted) continue;

@@ -2,6 +2,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Storage;
+using ActorBroker.Tests.Simulation.Simulator.World;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Oracle;
 
@@ -19,6 +20,9 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
     /// <summary>The entries that may have been committed, that a voter has lost without a trace, and that no majority holds.</summary>
     private readonly HashSet<Entry> _forgotten = [];
 
+    /// <summary>The entries that a misdirected write has moved. A voter need not find them, so they aren't copies.</summary>
+    private readonly HashSet<(SimulatedBroker Voter, Entry Entry)> _misplaced = [];
+
     /// <summary>True if the voters may be unable to elect a controller: a majority is damaged, and repairing entries is not
     /// enough.</summary>
     public bool MayStop => brokers.Count - _impaired.Count < majority
@@ -35,6 +39,7 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
             var entry = Entry.Of(batch);
             if (_writers.TryAdd(entry, [])) HasForgotten |= _forgotten.Any(forgotten => forgotten.Offset >= entry.Offset);
             _writers[entry].Add(voter);
+            _misplaced.Remove((voter, entry));
         }
     }
 
@@ -46,6 +51,8 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         var before = EntriesOf(victim);
         apply();
         if (paths.Count == 0) return;
+        foreach (var entry in RawBatch.AllIn(edit.Misplaced).Where(batch => _headers.Contains(batch.Header)).Select(Entry.Of))
+            if (StoredBy(victim).Count(entry.Equals) == 1) _misplaced.Add((victim, entry)); // Otherwise it is also in its own place.
         _impaired.TryAdd(victim, new());
         var voter = _impaired[victim];
         var lost = before.Except(EntriesOf(victim)).ToList();
@@ -55,7 +62,8 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         voter.IsWiped |= edit.Effect == EditEffect.Wipes;
         if (edit.Effect == EditEffect.Corrupts && lost.Count == 0)
             voter.Files.AddRange(paths.Where(victim.Disk.FileExists).Select(path => (path, victim.Disk.ReadableBytes(path))));
-        if (!victim.IsRunning) victim.Voter.Starts();
+        if (victim.IsRunning) voter.Process = victim.Node;
+        else victim.Voter.Starts();
         if (edit.Effect == EditEffect.RollsBack) victim.Voter.RollsBack();
 
         // An empty disk is evident, unless all are empty. That is how a new cluster looks.
@@ -74,7 +82,8 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
             voter.Files.RemoveAll(file =>
                 !broker.Disk.FileExists(file.Path) || !broker.Disk.ReadableBytes(file.Path).AsSpan().StartsWith(file.Bytes));
             var isBehind = voter.LostEntries.Intersect(brokers.SelectMany(EntriesOf)).Except(EntriesOf(broker)).Any();
-            if (voter.Files.Count == 0 && !isBehind) _impaired.Remove(broker);
+            var isOnlyInMemory = voter.HasLostLastCopy && voter.Process == broker.Node && !voter.LostEntries.IsSubsetOf(EntriesOf(broker));
+            if (voter.Files.Count == 0 && !isBehind && !isOnlyInMemory) _impaired.Remove(broker);
         }
         ForgetRestoredEntries();
     }
@@ -86,7 +95,9 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         _forgotten.RemoveWhere(entry => held.Count(entries => entries.Contains(entry)) >= majority);
     }
 
-    private HashSet<Entry> EntriesOf(SimulatedBroker voter) =>
+    private HashSet<Entry> EntriesOf(SimulatedBroker voter) => [.. StoredBy(voter).Where(entry => !_misplaced.Contains((voter, entry)))];
+
+    private List<Entry> StoredBy(SimulatedBroker voter) =>
     [
         .. from directory in voter.Folders
            from path in voter.Disk.FilesUnder(Path.Combine(directory, DiskFiles.JournalFolder))
@@ -117,5 +128,8 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
         public bool HasLostLastCopy { get; set; }
 
         public bool IsWiped { get; set; }
+
+        /// <summary>The process that was running during the damage, or null. It still has the lost entries in memory.</summary>
+        public SimulatedNode? Process { get; set; }
     }
 }

@@ -50,6 +50,7 @@ internal sealed class LossJudge(PartitionLedger ledger)
                 violation ??= $"broker {leader} leads {ledger.Partition} in epoch {epoch} without {batch}, although {batch.Copies}";
             else if (ledger.Needed(batch).Any()) _owed.Add(batch);
         }
+        ledger.HasUnknowableLoss = UnknowableLosses > 0;
         ledger.Rewind(end, epoch);
         return violation;
     }

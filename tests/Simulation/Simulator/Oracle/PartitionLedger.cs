@@ -65,6 +65,9 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     /// <summary>True if the lost batches include a marker, whose transaction then has no certain outcome.</summary>
     public bool HasLostMarker { get; private set; }
 
+    /// <summary>True if committed batches have vanished, and no broker could know it.</summary>
+    public bool HasUnknowableLoss { get; set; }
+
     public bool HasOpenTransactions => _undecided.Count > 0;
 
     /// <summary>True if a segment was damaged while its broker ran. Such a broker need not verify payloads in its page cache.</summary>
@@ -80,7 +83,7 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     public WrittenBatch? Find(RawBatch stored) =>
         At(stored.Header.BaseOffset).OrderBy(batch => batch.State != BatchState.Committed)
             .FirstOrDefault(batch => batch.IsStoredAs(stored))
-        ?? LostCommitFor(stored);
+        ?? LostMarkerFor(stored);
 
     public IEnumerable<WrittenBatch> At(Offset baseOffset) => _byOffset.GetValueOrDefault(baseOffset) ?? [];
 
@@ -215,25 +218,36 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     private static bool IsInTransaction(WrittenBatch batch) => batch.Header.Attributes is { IsTransactional: true, IsControl: false };
 
     /// <summary>If a commit marker has been given up, and no replica could tell its outcome, the producer's next marker decides.</summary>
-    private bool StaysCommitted(WrittenBatch batch) => batch.Marker is { Decides: ControlRecordType.Commit } marker
+    private bool StaysCommitted(WrittenBatch batch) =>
+        batch is { IsAbortedInDoubt: false, Marker: { Decides: ControlRecordType.Commit } marker }
         && (!marker.IsGivenUp || _rewritten.Contains(marker) || NextMarker(marker)?.Decides != ControlRecordType.Abort);
 
     private WrittenBatch? NextMarker(WrittenBatch marker) => _committed.Find(next => next is { Decides: not null, IsGivenUp: false }
         && next.Header.ProducerId == marker.Header.ProducerId && next.Header.BaseOffset > marker.Header.BaseOffset);
 
-    /// <summary>A replica writes a lost commit marker again. It does not know the offset, so it takes one of those that were given
-    /// up.</summary>
-    private WrittenBatch? LostCommitFor(RawBatch stored)
+    /// <summary>A replica writes a lost commit marker again, and aborts an open transaction whose outcome it can't tell. It does not know
+    /// the marker's offset, so it takes one of those that were given up.</summary>
+    private WrittenBatch? LostMarkerFor(RawBatch stored)
     {
         var header = stored.Header;
-        if (!HasLostMarker || !header.Attributes.IsControl
-            || ControlRecord.Of(stored.Bytes) is not { Type: ControlRecordType.Commit, CoordinatorEpoch: -1 })
-            return null;
+        if (!HasLost || !header.Attributes.IsControl || ControlRecord.Of(stored.Bytes) is not { CoordinatorEpoch: -1 } written) return null;
         var rest = _committed.SkipWhile(batch => batch.Header.NextOffset <= header.BaseOffset).TakeWhile(batch => batch.IsGivenUp);
+        if (written.Type == ControlRecordType.Abort) return rest.FirstOrDefault() is { } replaced && AbortInDoubt(header) ? replaced : null;
         var marker = rest.FirstOrDefault(batch => batch.Decides is not null && batch.Header.ProducerId == header.ProducerId);
         if (marker?.Decides != ControlRecordType.Commit) return null;
         _rewritten.Add(marker);
         return marker;
+    }
+
+    /// <returns>False if the producer had no open transaction before the offsets that were given up.</returns>
+    private bool AbortInDoubt(RecordBatchHeader marker)
+    {
+        var open = _committed.FindAll(batch => IsInTransaction(batch) && batch.Header.ProducerId == marker.ProducerId
+            && batch.Header.BaseOffset < marker.BaseOffset
+            && (batch.Marker is not { IsGivenUp: false } end || end.Header.BaseOffset > marker.BaseOffset));
+        foreach (var batch in open) batch.IsAbortedInDoubt = true;
+        HasLostMarker |= open.Count > 0;
+        return open.Count > 0;
     }
 
     private void CountAsLost(WrittenBatch batch)
@@ -252,7 +266,11 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         if (IsInTransaction(batch)) _undecided.Add(batch);
         if (batch.Decides is not null)
         {
-            foreach (var decided in _undecided.Where(open => open.Header.ProducerId == batch.Header.ProducerId)) decided.Marker = batch;
+            foreach (var decided in _undecided.Where(open => open.Header.ProducerId == batch.Header.ProducerId))
+            {
+                decided.Marker = batch;
+                decided.WasAborted |= batch.Decides == ControlRecordType.Abort;
+            }
             _undecided.RemoveAll(open => open.Marker is not null);
             return;
         }

@@ -29,6 +29,12 @@ internal sealed class WrittenBatch(RawBatch original)
     /// <summary>The committed marker that ends this batch's transaction, or null.</summary>
     public WrittenBatch? Marker { get; set; }
 
+    /// <summary>True once a committed marker has aborted this batch's transaction, even if that marker was lost later.</summary>
+    public bool WasAborted { get; set; }
+
+    /// <summary>True if a replica has aborted the transaction because it could not tell its outcome.</summary>
+    public bool IsAbortedInDoubt { get; set; }
+
     /// <summary>The brokers that have written the batch, each with a number that is higher for a later write.</summary>
     public Dictionary<BrokerId, long> Writers { get; } = [];
 

@@ -238,6 +238,84 @@ public sealed class LogComparisonTests
         Assert.Equal(Partition.Health, ClusterSnapshot.Read(ref reader).Restore().Image.Topic("t")!.Partitions[0].Health);
     }
 
+    [Fact]
+    public void A_second_lost_tail_does_not_hide_the_first()
+    {
+        CrashAll();
+        _cluster.ReportFault(1, "t", ReplicaFaultKind.DiskReplaced, from: 0);
+        _cluster.ReportFault(0, "t", ReplicaFaultKind.Truncated, from: 80, to: 100);
+        _cluster.ReportFault(0, "t", ReplicaFaultKind.Truncated, from: 70, to: 80);
+        _cluster.ReportPosition(0, "t", end: 70, highWatermark: 70, (0, 0));
+        _cluster.ReportPosition(1, "t", end: 0, highWatermark: 0);
+        _cluster.ReportPosition(2, "t", end: 90, highWatermark: 85, (0, 0));
+        Assert.Equal(new DataLoss(DataLossCause.AllReplicasIncomplete, new(90), new(100)), Assert.Single(Partition.Health.Losses));
+    }
+
+    [Fact]
+    public void An_eligible_replica_does_not_bypass_the_comparison_with_a_diverged_follower()
+    {
+        _cluster.Alter("t", 0, 1);
+        _cluster.Alter("t", 0);
+        _cluster.ReportFault(2, "t", ReplicaFaultKind.Diverged, from: 50, to: 100);
+        for (var id = 0; id < 2; id++) _cluster.ReportPosition(id, "t", end: 50, highWatermark: 50, (0, 0));
+        _cluster.ReportPosition(2, "t", end: 100, highWatermark: 100, (0, 0));
+        Assert.Equal(2, Partition.Leader.Value);
+    }
+
+    [Fact]
+    public void A_reassignment_keeps_a_diverged_replica_until_its_loss_is_accepted()
+    {
+        _cluster.ReportFault(2, "t", ReplicaFaultKind.Diverged, from: 50, to: 100);
+        for (var id = 0; id < 2; id++) _cluster.ReportPosition(id, "t", end: 60, highWatermark: 60, (0, 0), (1, 50));
+        _cluster.ReportPosition(2, "t", end: 100, highWatermark: 100, (0, 0));
+        _cluster.Alter("t", 0, 1);
+
+        _cluster.Move("t", 0, 1);
+        Assert.Equal((3, true), (Partition.Replicas.Length, Partition.Health.HasLoss));
+
+        _cluster.Do(new ControllerCommand.AcceptDataLoss([new("t", 0)]));
+        Assert.Equal((2, false), (Partition.Replicas.Length, Partition.Health.HasLoss));
+    }
+
+    [Fact]
+    public void A_cancellation_does_not_remove_the_only_intact_copy()
+    {
+        _cluster.CreateOn("one", 0);
+        _cluster.Move("one", 1, 2);
+        _cluster.Alter("one", 0, 1);
+        _cluster.ReportFault(0, "one", ReplicaFaultKind.Corrupt, from: 5, to: 6);
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, _cluster.Move("one"));
+    }
+
+    [Fact]
+    public void A_recorded_loss_does_not_hold_up_the_next_election()
+    {
+        CrashAll();
+        for (var id = 0; id < 3; id++) _cluster.ReportFault(id, "t", ReplicaFaultKind.UnflushedLost, from: 80, to: 100);
+        for (var id = 0; id < 3; id++) _cluster.ReportPosition(id, "t", end: 80, highWatermark: 80, (0, 0));
+        var epoch = Partition.LeaderEpoch.Value;
+        _cluster.Alter("t", 0, 1);
+        _cluster.Do(new ControllerCommand.AcceptDataLoss([new("t", 0)]));
+
+        CrashAll(returning: [0, 1]);
+        for (var id = 0; id < 2; id++) _cluster.ReportPosition(id, "t", end: 90, highWatermark: 90, (0, 0), (epoch, 80));
+        _cluster.Do(new ControllerCommand.EndLogComparisons());
+
+        Assert.Equal((0, 0), (Partition.Leader.Value, Partition.Health.Losses.Length));
+    }
+
+    [Fact]
+    public void A_cancellation_keeps_a_diverged_replica()
+    {
+        _cluster.CreateOn("one", 0);
+        _cluster.Move("one", 1, 2);
+        _cluster.ReportFault(1, "one", ReplicaFaultKind.Diverged, from: 50, to: 100);
+        _cluster.ReportPosition(0, "one", end: 60, highWatermark: 60, (0, 0), (1, 50));
+        _cluster.ReportPosition(1, "one", end: 100, highWatermark: 100, (0, 0));
+        _cluster.ReportPosition(2, "one", end: 0, highWatermark: 0);
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, _cluster.Move("one"));
+    }
+
     /// <summary>Brokers 2, 1 and 0 die in this order, so 0 and 1 are the last eligible replicas.</summary>
     private void CrashAll(int[]? returning = null)
     {

@@ -230,6 +230,19 @@ public sealed class PositionTableTests
         }
     }
 
+    [Fact]
+    public void A_read_does_not_change_the_epoch_in_which_a_group_has_created_its_position()
+    {
+        var table = new PositionTable();
+        var key = new PositionKey(OwnerKind.ShareGroup, "g", new(7), 0);
+        table.Apply(table.Create(key, new(0, new(2), new(new(100), []))).Record!, storedMs: 0);
+        table.Apply(table.Read(key, new(3), Offset.None, nowMs: 0, out _).Record!, storedMs: 0); // The response is lost.
+
+        table.Read(key, new(3), Offset.None, nowMs: 0, out var found);
+
+        Assert.Equal(new Epoch(2), found!.Last.LeaderEpoch);
+    }
+
     private static PositionUpdate Update(long sequence, long start, params StoredRange[] ranges) =>
         new(0, Epoch.Zero, sequence, new(new(start), [.. ranges]));
 }

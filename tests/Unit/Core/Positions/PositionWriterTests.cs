@@ -27,13 +27,18 @@ public sealed class PositionWriterTests
     }
 
     [Theory]
-    [InlineData(0, PositionWriter.States.Loaded)]
-    [InlineData(5, PositionWriter.States.Verifying)]
-    internal void A_share_groups_position_is_checked_unless_an_administrator_has_just_set_it(long sequence, PositionWriter.States state)
+    [InlineData(1, 0, -1, null)] // An administrator has reset it.
+    [InlineData(0, 0, -1, 2)] // A leader has created it.
+    [InlineData(1, 0, 3, null)] // It was set in this leader's epoch.
+    [InlineData(1, 0, 1, 1)] // A mirror or a restore has imported it.
+    [InlineData(1, 5, 1, 1)]
+    public void A_share_groups_position_is_checked_unless_an_administrator_has_just_set_it(
+        int stateEpoch, long sequence, int updatedIn, int? checkedIn)
     {
         var writer = new PositionWriter(new Epoch(3), trustsResets: true);
-        writer.ReadCompleted(ErrorCode.None, new(0, new(2), new(new(9), [])), new(sequence, new(2), ""));
-        Assert.Equal(state, writer.State);
+        writer.ReadCompleted(ErrorCode.None, new(stateEpoch, new(2), new(new(9), [])), new(sequence, new(updatedIn), ""));
+        Assert.Equal(checkedIn is null ? PositionWriter.States.Loaded : PositionWriter.States.Verifying, writer.State);
+        Assert.Equal(checkedIn, writer.Effects.OfType<PositionEffect.FindEpochEnd>().SingleOrDefault()?.Epoch.Value);
     }
 
     [Fact]

@@ -20,6 +20,9 @@ public sealed class JournalRecoveryTests
         cluster.CreateOn("behind", 1, 0);
         cluster.Alter("behind", 1);
         cluster.CreateOn("gone", 1, 2);
+        cluster.CreateOn("deleted", 0, 1);
+        Assert.Equal(ErrorCode.None, cluster.Move("deleted", 0));
+        cluster.Delete("deleted");
         using var wire = new WireWriter();
         var temporary = new MetadataEvent.QueueDeclared(new("q", new(77), "/", "q", Home: new(1), "", "", new(), ""));
         MetadataEvent.Codec.WriteAll(wire, [.. cluster.Events, temporary]);
@@ -129,5 +132,16 @@ public sealed class JournalRecoveryTests
         Assert.Equal(default, _quorum.Add(leader, 2));
         Assert.True(_quorum.Win(_quorum.CandidateOn(1, 1, 2)));
         Assert.Equal(["new"], _quorum.Committed(2));
+    }
+
+    [Fact]
+    public void A_recovery_forgets_removals_by_reassignments_which_the_lost_entries_may_have_undone()
+    {
+        var effects = new JournalRecovery(new(0), _quorum.Nodes[0].Voter, intact: []).Effects(random: 5);
+        var wire = new WireReader(effects.OfType<VoterEffect.SaveSnapshot>().Single().Snapshot.State.Span);
+
+        var removed = ClusterSnapshot.Read(ref wire).Restore().Image.Removed;
+
+        Assert.Equal(BrokerId.None, Assert.Single(removed.All).Broker);
     }
 }

@@ -101,7 +101,7 @@ public class ScheduleProperties
             var dropped = _random.Next(5) == 0 ? 1 : 0;
             Append(_last.Next(_now, [.. sent[dropped..]], [.. sent[..dropped]]));
             if (_random.Next(10) == 0) Append(_last); // A repeated append.
-            if (_random.Next(10) == 0 && !_last.Sent.IsEmpty) Append(_last.InNewEpoch());
+            if (_random.Next(10) == 0 && !_last.Sent.IsEmpty) Append(_last.InNewEpoch(atLeast: 0));
         }
 
         private void Append(DeliveryAttempt attempt)

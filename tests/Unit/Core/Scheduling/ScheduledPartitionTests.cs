@@ -83,7 +83,7 @@ public sealed class ScheduledPartitionTests
     /// <summary>A new leader, which has read the whole log and copied the records that it wants.</summary>
     private ScheduledPartition Load(long nowMs)
     {
-        var leader = new ScheduledPartition();
+        var leader = new ScheduledPartition(Epoch.Zero);
         leader.Appended(SchedulerStep.Open, ErrorCode.None, Store(attempt: null), At(nowMs));
         leader.BeginRead(Offset.Zero);
         foreach (var batch in new RecordBatches([.. _log.SelectMany(bytes => bytes)])) leader.Add(batch, nowMs);

@@ -1,5 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Recovery;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -152,6 +153,28 @@ public sealed class RemovalTests
         log.Compaction.AdvanceRemovedBelow(new(50));
         log.BeginEpoch(new Epoch(1));
         Assert.Equal(1, log.Compaction.RemovedBelow.Value);
+    }
+
+    [Fact]
+    public void An_older_snapshot_does_not_reopen_a_transaction_whose_marker_is_removed()
+    {
+        var options = new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true };
+        using (var log = Filled(Small with { SegmentBytes = 10_000 }, Batch(options, ("a", "1")), Batch(("x", "1"))))
+        {
+            log.Roll(Now);
+            log.Append(new ControlRecord(ControlRecordType.Abort, 0).ToBatch(Now, 7, 1));
+            log.Append(Batch(("y", "1")));
+            log.Roll(Now);
+            log.Config = Small;
+            log.Commit();
+            Assert.True(log.Compact());
+            Assert.True(log.Compact(Later));
+        }
+        _disk.Files.DeleteFile(_disk.PathOf(4, SegmentName.Producers));
+
+        using var reopened = _disk.Open(Small);
+
+        Assert.Equal(Offset.None, reopened.FirstOpenTransaction);
     }
 
     private PartitionLog Filled(LogConfig config, params byte[][] batches)

@@ -279,7 +279,7 @@ public sealed class LogDirectoryTests
         // On a copy-on-write file system, even overwriting needs free space.
         _files.Fault = path => path.Contains(Superblock.FileName, StringComparison.Ordinal) ? new IOException("No space", 28) : null;
         directory.Delete(Orders, Id);
-        Assert.Throws<LogStorageException>(directory.RemoveDeleted); // The superblock still names the partition.
+        Assert.Throws<LogStorageException>(() => directory.RemoveDeleted()); // The superblock still names the partition.
         Assert.False(_files.DirectoryExists($"/data/orders-0.{Id}-delete"));
         _files.Fault = null;
         directory.RemoveDeleted();

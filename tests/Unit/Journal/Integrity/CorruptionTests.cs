@@ -498,6 +498,19 @@ public sealed partial class CorruptionTests
         Assert.False(_disk.Files.DirectoryExists(folder));
     }
 
+    [Fact]
+    public void An_append_does_not_make_an_earlier_batch_of_its_frame_fresh()
+    {
+        const long LaterMs = TestBatch.Time + 60_000;
+        using var log = _disk.Open();
+        log.Append(TestBatch.Of(1, valueBytes: 5000));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * 2500);
+        log.Append(TestBatch.Of(1), nowMs: LaterMs);
+
+        Assert.Throws<LogStorageException>(
+            () => log.TryRead(Offset.Zero, log.LogEndOffset, int.MaxValue, minOneBatch: true, out _, nowMs: LaterMs));
+    }
+
     private static void Append(PartitionLog log, int batches)
     {
         for (var i = 0; i < batches; i++) log.Append(TestBatch.Of(1), log.Epochs.Latest.Value);

@@ -1,5 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -99,8 +100,8 @@ public sealed class LostMarkerTests
         if (isAborted) log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
         log.Scrub();
 
-        Assert.Empty(LostCommits.In(log, new(new(5), new(6))));
-        Assert.Single(LostCommits.In(log, new(new(3), new(4))));
+        Assert.Empty(LostMarkers.In(log, new(new(5), new(6))));
+        Assert.Single(LostMarkers.In(log, new(new(3), new(4))));
     }
 
     [Theory]
@@ -135,7 +136,97 @@ public sealed class LostMarkerTests
 
         EmptyBatches.ReplaceDamage(log, TestBatch.Time);
 
-        Assert.Equal(0, TestBatch.Header(log.ReadAll()[1]).RecordCount);
+        Assert.Equal([Producer], AbortedAtStart(log)!);
+        using var follower = CopyOf(log);
+        Assert.Equal([0], AbortedFrom(follower));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_transaction_that_may_have_been_aborted_in_a_lost_segment_is_aborted(bool isAborted)
+    {
+        var config = Config with { SegmentBytes = 1 };
+        var written = _disk.Open(config);
+        written.Append(Record(0));
+        written.Append(new ControlRecord(isAborted ? ControlRecordType.Abort : ControlRecordType.Commit, 3)
+            .ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        written.Append(Record(1));
+        written.Append(new ControlRecord(ControlRecordType.Commit, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        written.Close(clean: true);
+        foreach (var suffix in SegmentName.OfSegment) _disk.Files.DeleteFile(_disk.PathOf(1, suffix));
+        using var log = _disk.Open(config);
+
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        // The manifest still counts the segment's abort markers.
+        using var follower = CopyOf(log);
+        Assert.Equal(isAborted ? [0] : [], AbortedFrom(follower));
+        Assert.Equal(AbortedFrom(follower), AbortedFrom(log));
+    }
+
+    [Fact]
+    public void An_open_transaction_whose_record_was_repaired_is_not_committed()
+    {
+        byte[] first;
+        using (var crashed = _disk.Open(Config))
+        {
+            crashed.Append(Record(0));
+            crashed.AppendMany(2);
+            var end = crashed.SizeBytes;
+            crashed.AppendMany(1);
+            crashed.Flush();
+            first = crashed.ReadAll()[0];
+            _disk.Files.FlipBit(_disk.PathOf(0), 8 * (first.Length - 1));
+            _disk.Files.FlipBit(_disk.PathOf(0), 8 * (end - 1));
+        }
+        using var log = _disk.Open(Config);
+
+        LocalRepair.Run(log, needed => needed.From == Offset.Zero ? first : [], TestBatch.Time);
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        Assert.Equal(Offset.Zero, log.FirstOpenTransaction);
+    }
+
+    [Fact]
+    public void The_scrubber_finds_aborted_transactions_from_before_a_truncation()
+    {
+        var old = Filled(_disk, later: 0);
+        var path = _disk.PathOf(0, SegmentName.Aborts);
+        var copy = _disk.Files.ReadAll(path);
+        old.TruncateTo(Offset.Zero, TestBatch.Time);
+        old.Append(Record(0, Producer + 1), epoch: 1);
+        old.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer + 1, producerEpoch: 0), epoch: 1);
+        old.Close(clean: true);
+        _disk.Files.WriteAll(path, copy);
+        using var log = _disk.Open(Config);
+
+        log.Scrub();
+        log.ApplyRetention(TestBatch.Time);
+
+        Assert.Equal([Producer + 1], AbortedAtStart(log)!);
+    }
+
+    [Fact]
+    public void A_repair_does_not_reopen_a_transaction_whose_commit_marker_is_lost()
+    {
+        using var log = _disk.Open(Config);
+        log.Append(Record(0));
+        log.Append(Record(1));
+        log.Append(new ControlRecord(ControlRecordType.Commit, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        var end = log.SizeBytes;
+        log.AppendMany(1);
+        log.Flush();
+        var first = log.ReadAll()[0];
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (first.Length - 1));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (end - 1));
+        log.Scrub();
+        log.DistrustAborts(log.Segments.All[0]);
+
+        LocalRepair.Run(log, needed => needed.From == Offset.Zero ? first : [], TestBatch.Time);
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+
+        Assert.Equal(Offset.None, log.FirstOpenTransaction);
     }
 
     private static PartitionLog CopyOf(PartitionLog log)

@@ -8,6 +8,7 @@ using ActorBroker.Journal.Migration;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Integrity;
 using ActorBroker.Tests.Unit.Journal.Support;
 using static ActorBroker.Tests.Unit.Journal.Migration.ConvertedDirectory;
@@ -16,6 +17,8 @@ namespace ActorBroker.Tests.Unit.Journal.Migration;
 
 public sealed class DirectoryUpgradeTests
 {
+    private static readonly TopicPartition Transfers = new("transfers", 0);
+
     private readonly ConvertedDirectory _old = Old();
 
     private FaultyFileSystem Files => _old.Files;
@@ -96,8 +99,10 @@ public sealed class DirectoryUpgradeTests
     }
 
     /// <summary>The intact directory stands in for another replica.</summary>
-    [Fact]
-    public void No_flipped_bit_in_a_batch_header_is_sealed_as_good()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void No_flipped_bit_in_a_batch_header_is_sealed_as_good(bool wasKilled)
     {
         using var peer = new ConvertedDirectory().Open();
         var intact = OpenLog(peer, Orders);
@@ -105,6 +110,7 @@ public sealed class DirectoryUpgradeTests
             foreach (var at in (int[])[0, 6, 7, 11, 14, 15, RecordBatchHeader.MagicAt, 18, 26, RecordBatchHeader.SizeBytes])
             {
                 var old = Old();
+                if (wasKilled) old.Files.DeleteFile(Path.Combine(Data, ".kafka_cleanshutdown"));
                 old.Files.FlipBit(path, (8 * (position + at)) + (at % 3));
                 AssertIsReported(old, intact, header.BaseOffset);
             }
@@ -123,11 +129,14 @@ public sealed class DirectoryUpgradeTests
         AssertIsReported(_old, OpenLog(peer, Table), header.BaseOffset);
     }
 
-    [Fact]
-    public void The_transaction_index_replaces_a_corrupt_marker_of_which_there_is_no_other_copy()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_transaction_index_replaces_a_corrupt_marker_of_which_there_is_no_other_copy(bool awaitsRebuild)
     {
         var (path, position, marker) = BatchesOf(Orders).First(batch => batch.Header.Attributes.IsControl);
         Files.FlipBit(path, 8 * (position + RecordBatchHeader.SizeBytes));
+        if (awaitsRebuild) Files.WriteAll(PathOf(Orders, marker.BaseOffset.Value, OldPartitionFiles.Reindexing), []);
 
         using var directory = _old.Open();
         var log = OpenLog(directory, Orders);
@@ -137,27 +146,116 @@ public sealed class DirectoryUpgradeTests
     }
 
     [Fact]
+    public void A_transaction_stays_aborted_if_its_marker_is_corrupt_and_the_transaction_index_is_cut()
+    {
+        var (path, position, marker) = BatchesOf(Orders).First(batch => batch.Header.Attributes.IsControl);
+        Files.FlipBit(path, 8 * (position + RecordBatchHeader.SizeBytes));
+        Files.Truncate(Path.ChangeExtension(path, OldPartitionFiles.TransactionIndex), 10);
+
+        using var directory = _old.Open();
+        var log = OpenLog(directory, Orders);
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+        Assert.Contains(log.AbortedBetween(log.Segments, new(8), marker.NextOffset), abort => abort.ProducerId == AbortingProducer);
+    }
+
+    [Fact]
     public void A_corrupt_commit_marker_does_not_make_its_transaction_part_of_the_next_aborted_one()
     {
-        var current = new ConvertedDirectory();
-        var partition = new TopicPartition("transfers", 0);
-        var written = current.Open();
-        var original = OpenLog(written, partition);
-        foreach (var outcome in (ControlRecordType[])[ControlRecordType.Commit, ControlRecordType.Abort])
-        {
-            original.Append(Transactional(AbortingProducer));
-            original.Append(Marker(AbortingProducer, outcome));
-        }
-        written.Close(clean: true);
-        current.Downgrade();
-        current.Files.FlipBit(PathOf(partition, 0), 8 * (Transactional(AbortingProducer).Length + RecordBatchHeader.SizeBytes));
+        var old = CommitAndAbort();
+        old.Downgrade();
+        CorruptCommitMarker(old);
 
-        using var directory = current.Open();
-        var log = OpenLog(directory, partition);
+        using var directory = old.Open();
+        var log = OpenLog(directory, Transfers);
         EmptyBatches.ReplaceDamage(log, TestBatch.Time);
         log.Rebuild();
 
         Assert.Equal(2, Assert.Single(log.AbortedBetween(log.Segments, Offset.Zero, log.LogEndOffset)).FirstOffset.Value);
+    }
+
+    /// <summary>The earlier release has rebuilt the index without the commit marker, and meant to do so again after the repair.</summary>
+    [Fact]
+    public void A_transaction_index_that_is_marked_as_incomplete_is_not_trusted()
+    {
+        var old = CommitAndAbort();
+        old.Downgrade();
+        CorruptCommitMarker(old);
+        new OldIndexes(old.Files, FolderOf(Transfers), Offset.Zero).WriteAborts([new(AbortingProducer, new(0), new(3), new(4))]);
+        old.Files.WriteAll(PathOf(Transfers, 0, OldPartitionFiles.Reindexing), []);
+
+        using var peer = CommitAndAbort().Open();
+        AssertIsReported(old, OpenLog(peer, Transfers), new(1));
+    }
+
+    [Fact]
+    public void A_transaction_that_began_in_a_missing_first_segment_stays_aborted()
+    {
+        using var peer = new ConvertedDirectory().Open();
+        var intact = OpenLog(peer, Orders);
+        var ofMarker = intact.Segments.Of(new(14));
+        Assert.True(ofMarker.BaseOffset.Value > 8);
+        foreach (var segment in intact.Segments.All.TakeWhile(each => each != ofMarker)) Files.DeleteFile(segment.Path);
+        foreach (var path in _old.Paths().Where(path => Path.GetExtension(path) == OldPartitionFiles.Snapshot)) Files.DeleteFile(path);
+
+        AssertIsReported(_old, intact, new(8));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_missing_segment_of_a_compacted_log_does_not_cost_the_batch_before_it(bool isWholeGroup)
+    {
+        var old = new ConvertedDirectory();
+        var written = old.Open();
+        var original = OpenLog(written, Table);
+        foreach (var (index, key) in ((string[])["hot", "twice", "twice", "next"]).Index())
+        {
+            if (index == 3) original.Roll(TestBatch.Time);
+            using var batch = new RecordBatchBuilder();
+            batch.Append(TestBatch.Time + 1000 + index, Encoding.UTF8.GetBytes(key), "v"u8.ToArray());
+            original.Append(batch.Build());
+        }
+        original.Commit();
+        Assert.True(original.Compact());
+        var bases = original.Segments.All.Select(segment => segment.BaseOffset).ToList();
+        written.Close(clean: true);
+        old.Downgrade();
+        var last = TestBatch.Split(old.Files.ReadAll(PathOf(Table, bases[^2].Value))).TakeLast(2).Select(batch => batch.Header).ToList();
+        Assert.True(last[0].NextOffset < last[1].BaseOffset);
+        var prefix = PathOf(Table, bases[^1].Value, isWholeGroup ? "." : SegmentName.Log);
+        foreach (var path in old.Paths().Where(path => path.StartsWith(prefix, StringComparison.Ordinal))) old.Files.DeleteFile(path);
+
+        using var directory = old.Open();
+        var log = OpenLog(directory, Table);
+
+        Assert.Equal((last[1].NextOffset, 0), (log.Damage.LostTail?.From, log.Damage.Ranges.Length));
+    }
+
+    [Fact]
+    public void An_index_entry_that_does_not_fit_its_gap_costs_no_record()
+    {
+        foreach (var bit in (int[])[0, 8, 16, 28])
+        {
+            var old = Old();
+            old.Files.FlipBit(PathOf(Table, 0, OldPartitionFiles.OffsetIndex), bit);
+            AssertIsConverted(old);
+        }
+    }
+
+    [Fact]
+    public void A_folder_that_was_rolled_back_after_a_clean_stop_does_not_undo_a_deletion()
+    {
+        var saved = _old.Paths(FolderOf(Orders)).ToDictionary(path => path, Files.ReadAll);
+        var directory = _old.Open();
+        OpenLog(directory, Orders).AdvanceLogStart(new(11), TestBatch.Time);
+        directory.Close(clean: true, brokerEpoch: 9);
+        _old.Downgrade();
+        foreach (var path in _old.Paths(FolderOf(Orders))) Files.DeleteFile(path);
+        foreach (var (path, bytes) in saved) Files.WriteAll(path, bytes);
+
+        using var upgraded = _old.Open();
+
+        Assert.Equal(11, OpenLog(upgraded, Orders).LogStartOffset.Value);
     }
 
     [Theory]
@@ -194,6 +292,20 @@ public sealed class DirectoryUpgradeTests
         var emptied = Old();
         emptied.Files.WriteAll(segment.Path, []);
         AssertIsReported(emptied, intact, segment.EndOffset + -1);
+    }
+
+    [Fact]
+    public void A_corrupt_last_batch_keeps_its_bytes_and_its_offset_after_a_clean_stop()
+    {
+        var (path, position, header) = BatchesOf(Orders)[^1];
+        Files.FlipBit(path, 8 * (position + RecordBatchHeader.SizeBytes));
+        var corrupt = Files.ReadAll(path);
+
+        using var directory = _old.Open();
+        var log = OpenLog(directory, Orders);
+        Assert.Equal((header.NextOffset, true), (log.LogEndOffset, log.Damage.Contains(header.BaseOffset)));
+        Assert.Null(log.Damage.LostTail);
+        Assert.Equal(corrupt, Files.ReadAll(path));
     }
 
     [Theory]
@@ -280,6 +392,23 @@ public sealed class DirectoryUpgradeTests
     private static bool IsSegment(string path) => path.EndsWith(SegmentName.Log, StringComparison.Ordinal);
 
     private static bool IsNew(string path) => PartitionUpgrade.IsDerived(Path.GetFileName(path));
+
+    private static ConvertedDirectory CommitAndAbort()
+    {
+        var converted = new ConvertedDirectory();
+        var directory = converted.Open();
+        var log = OpenLog(directory, Transfers);
+        foreach (var outcome in (ControlRecordType[])[ControlRecordType.Commit, ControlRecordType.Abort])
+        {
+            log.Append(Transactional(AbortingProducer));
+            log.Append(Marker(AbortingProducer, outcome));
+        }
+        directory.Close(clean: true);
+        return converted;
+    }
+
+    private static void CorruptCommitMarker(ConvertedDirectory directory) =>
+        directory.Files.FlipBit(PathOf(Transfers, 0), 8 * (Transactional(AbortingProducer).Length + RecordBatchHeader.SizeBytes));
 
     private static void AddEmptyLog(FaultyFileSystem files)
     {

@@ -1,5 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
 
@@ -68,6 +69,23 @@ public sealed class RolledBackFolderTests
         using var reopened = _disk.Open(Compacted);
 
         Assert.Equal(expected, reopened.Records());
+    }
+
+    [Fact]
+    public void A_segment_from_before_a_truncation_does_not_pass_for_later_records()
+    {
+        var log = _disk.Open();
+        log.AppendMany(10);
+        log.Flush();
+        var copy = Copy();
+        log.TruncateTo(new(5), TestBatch.Time);
+        for (var i = 0; i < 5; i++) log.Append(TestBatch.Of(1, 20), epoch: 1);
+        log.Close(clean: true);
+        foreach (var path in (string[])[_disk.PathOf(0), _disk.PathOf(0, SegmentName.Frames)]) _disk.Files.WriteAll(path, copy[path]);
+
+        using var reopened = _disk.Open(checkpoint: log.Checkpoint);
+
+        Assert.Equal([new(new(5), new(10))], reopened.Damage.Ranges.ToArray());
     }
 
     private static void AppendKeys(PartitionLog log, int first, int count)

@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Retention;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -185,6 +186,47 @@ public sealed class RetentionTests
         Offset End(int i) => i + 1 < segments.Count ? segments[i + 1].BaseOffset : end;
         Assert.Equal(new[] { Prefix(IsOld), Prefix(IsSuperfluous), Prefix(IsBelow) }.Max(), count);
     });
+
+    [Fact]
+    public void A_failed_rename_does_not_keep_the_other_expired_segments_on_the_disk()
+    {
+        using var log = Filled(new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = -1, FileDeleteDelayMs = 0 });
+        log.Flush();
+        _disk.Files.FailRename = _ => true;
+        Assert.Throws<LogStorageException>(() => log.AdvanceLogStart(new(50), TestBatch.Time));
+
+        log.ApplyRetention(TestBatch.Time);
+
+        Assert.Equal(5, _disk.Names().Length);
+    }
+
+    [Fact]
+    public void The_removal_of_a_segment_that_could_not_be_renamed_spares_a_new_one_with_its_name()
+    {
+        var config = new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = -1, FileDeleteDelayMs = 1000 };
+        using (var log = Filled(config))
+        {
+            _disk.Files.FailRename = _ => true;
+            Assert.Throws<LogStorageException>(() => log.AdvanceLogStart(new(50), TestBatch.Time));
+            _disk.Files.FailRename = null;
+            log.ResetTo(new(10), TestBatch.Time);
+            log.Append(TestBatch.Of(1));
+
+            log.ApplyRetention(TestBatch.Time + 1000);
+        }
+
+        Assert.Equal(["00000000000000000010.log"], _disk.Names());
+    }
+
+    [Fact]
+    public void Expired_segments_that_can_not_be_renamed_do_not_prevent_a_truncation()
+    {
+        using var log = Filled(new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = -1 });
+        _disk.Files.FailRename = _ => true;
+        Assert.Throws<LogStorageException>(() => log.AdvanceLogStart(new(50), TestBatch.Time));
+
+        Assert.Equal(95, log.TruncateTo(new(95), TestBatch.Time).Value);
+    }
 
     private sealed record Facts(Offset BaseOffset, long SizeBytes, long AgeTimestampMs) : ISegmentFacts
     {

@@ -40,8 +40,8 @@ public sealed class HealthReportTests
     [Fact]
     public void Unrepairable_offsets_name_the_replica_that_might_have_them_and_the_way_on() => Assert.Equal(
         "Unrepairable corruption in orders-0: offsets 10 to 19 on brokers 1, 2. No running replica has an intact copy, but broker 3 "
-        + "(currently down) might. Try to restore that copy first. Accepting the loss lets consumers continue past these records: "
-        + "actorbroker log accept-loss orders --partition 0",
+        + "(currently down) might. Try to restore that copy first. Accepting the loss lets consumers continue past these records, and "
+        + "aborts any transaction whose outcome is lost with them: actorbroker log accept-loss orders --partition 0",
         ProblemOf(Orders with
         {
             Down = [Three],

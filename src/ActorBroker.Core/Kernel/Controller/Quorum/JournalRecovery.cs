@@ -68,8 +68,11 @@ internal sealed class JournalRecovery
             ImmutableSortedDictionary<BrokerId, VoterDisk>.Empty.Add(_self, new VoterDisk(_voter.Meta.Disk, IsFounding: true)));
         var changes = RouteCleanup.After(Image, new([.. Changes()], new RoutesResponse(ApiResult.Ok))).Events;
         var state = changes.Aggregate(_state, (before, change) => before.Apply(change));
+        var snapshot = ClusterSnapshot.Of(state);
+        // A lost entry may have moved a replica back to the broker that it had left. Only deletions are final.
+        var events = snapshot.Events.RemoveAll(change => change is MetadataEvent.ReplicaRemoved { Broker.IsNone: false });
         using var wire = new WireWriter();
-        (ClusterSnapshot.Of(state) with { Version = Image.Version + CounterJump, FirstEpoch = Jumped(state.FirstEpoch) }).Write(wire);
+        new ClusterSnapshot(Image.Version + CounterJump, events, Jumped(state.FirstEpoch)).Write(wire);
         return
         [
             new VoterEffect.SaveMeta(_voter.Meta with { VotedEpoch = epoch, VotedFor = CandidateId.None, Outline = null }),
@@ -114,6 +117,7 @@ internal sealed class JournalRecovery
             Leader = isr.IsEmpty ? BrokerId.None : best.First(isr.Contains),
             LastLeader = isr.IsEmpty ? best[0] : BrokerId.None,
             UncleanEpoch = next.LeaderEpoch,
+            LossEpoch = isBehind ? next.LeaderEpoch : next.LossEpoch,
         };
     }
 

@@ -7,6 +7,7 @@ using ActorBroker.Core.Security.Acls;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Queues;
 using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Exchanges.Handlers;
@@ -79,7 +80,7 @@ internal sealed class CreateExchangeHandler(IController controller, TopicIds ids
 }
 
 /// <inheritdoc cref="CreateExchangeHandler"/>
-internal sealed class AlterBindingHandler(MetadataCache metadata, IController controller)
+internal sealed class AlterBindingHandler(LocalQueues queues, IController controller)
     : ApiHandler<AlterBindingRequest, AlterBindingResponse>
 {
     protected override Rule Permissions => new Rule()
@@ -89,7 +90,7 @@ internal sealed class AlterBindingHandler(MetadataCache metadata, IController co
 
     protected override async ValueTask<AlterBindingResponse> HandleAsync(AlterBindingRequest request, RequestContext context)
     {
-        var image = metadata.Current;
+        var image = queues.Image;
         var binding = BindingImage.Of(request.Binding);
         if (binding.Length > short.MaxValue) return new(ErrorCode.InvalidRequest, "The binding is too long.");
         if (request.IsBound && binding.Target.Kind == TargetKind.Queue && image.Queue(binding.Target.Name) is { Owner.Length: > 0 })
@@ -103,7 +104,8 @@ internal sealed class AlterBindingHandler(MetadataCache metadata, IController co
             : new ControllerCommand.Unbind(request.Exchange, binding);
         var answer =
             await controller.AskAsync(context, command, timeoutMs: 0, failure => new RoutesResponse(failure)).ConfigureAwait(false);
-        return new(answer.Result.Error, answer.Result.Message);
+        var result = await queues.SpreadAsync(command, answer.Result).ConfigureAwait(false);
+        return new(result.Error, result.Message);
     }
 }
 

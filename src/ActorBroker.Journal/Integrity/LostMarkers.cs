@@ -6,15 +6,43 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Integrity;
 
-/// <summary>Finds the transactions whose commit markers were among lost offsets. Without a new marker, they would stay open on a replica
-/// that copies the log, or share the outcome of the producer's next transaction.</summary>
-internal static class LostCommits
+/// <summary>Finds the transactions whose markers were among lost offsets, apart from those that the list of aborted transactions has.
+/// Without a new marker, they would stay open on a replica that copies the log, or share the outcome of the producer's next one.</summary>
+internal static class LostMarkers
 {
-    /// <summary>Returns the transactions that were open before these offsets, have ended since, were not aborted, and have no later marker
-    /// that commits them. Any thread may call it.</summary>
-    /// <returns>Each transaction's producer.</returns>
+    /// <summary>Returns the markers to write, in order. If the offsets may have had an unknown abort marker, every transaction that was
+    /// open before them is aborted, so that no consumer gets an aborted record. Any thread may call it.</summary>
     /// <exception cref="IOException">The disk has failed.</exception>
-    public static List<ProducerSnapshotEntry> In(PartitionLog log, OffsetRange lost)
+    public static List<(ProducerSnapshotEntry Producer, ControlRecordType Outcome)> In(PartitionLog log, OffsetRange lost)
+    {
+        if (!MayHideAbort(log, lost)) return Committed(log, lost).ConvertAll(producer => (producer, ControlRecordType.Commit));
+        var aborted = log.Segments.All.Where(segment => segment.EndOffset > lost.From).SelectMany(segment => segment.Aborts?.Intact() ?? [])
+            .Select(abort => (abort.Transaction.ProducerId, abort.Transaction.FirstOffset)).ToHashSet();
+        return OpenAt(log, lost.From).FindAll(producer => !aborted.Contains((producer.ProducerId, producer.OpenTransaction)))
+            .ConvertAll(producer => (producer, ControlRecordType.Abort));
+    }
+
+    /// <summary>Returns whether the frames of these offsets count more abort markers than are known, or have not counted them.</summary>
+    private static bool MayHideAbort(PartitionLog log, OffsetRange lost)
+    {
+        foreach (var segment in log.Segments.All.Where(segment => lost.Overlaps(new(segment.BaseOffset, segment.EndOffset))))
+        {
+            var known = segment.Aborts?.Intact() ?? [];
+            using var frames = new FrameCursor(segment.Frames, FrameKey.Start);
+            for (var before = 0; frames.MoveNext() && frames.Current is var frame && frame.From < lost.To;)
+            {
+                if (frame.To > lost.From && (frame.Kind is FrameKind.Hole
+                    || frame.Aborts - before > known.Count(abort => abort.Marker >= frame.From && abort.Marker < frame.To)))
+                    return true;
+                if (frame.Kind is not FrameKind.Summary) before = frame.Aborts; // A summary has the count of the frame after it.
+            }
+        }
+        return false;
+    }
+
+    /// <summary>Returns the producers whose transactions were open before these offsets, have ended since, were not aborted, and have no
+    /// later marker that commits them.</summary>
+    private static List<ProducerSnapshotEntry> Committed(PartitionLog log, OffsetRange lost)
     {
         // This is checked first, so that a transaction that is aborted meanwhile has its entry below.
         var mayBeOpen = log.FirstOpenTransaction is { IsNone: false } firstOpen && firstOpen < lost.From;
