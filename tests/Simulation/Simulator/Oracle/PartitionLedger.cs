@@ -139,8 +139,13 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         // A leader that has stored a batch of a later epoch has replaced the rivals before it.
         var onDisk = stored();
         var lastShared = _committed.FindLast(onDisk.Contains)?.Header.BaseOffset ?? Offset.None;
-        return rivals.Where(onDisk.Contains).Select(batch => batch.Header.BaseOffset).Where(offset => offset > lastShared)
-            .Aggregate(end, Offset.Min);
+        return rivals.Where(batch => onDisk.Contains(batch) || IsCorruptInLog(batch)).Select(batch => batch.Header.BaseOffset)
+            .Where(offset => offset > lastShared).Aggregate(end, Offset.Min);
+
+        // A damaged batch keeps its offsets until the broker writes over them.
+        bool IsCorruptInLog(WrittenBatch rival) => rival.Copies.LostBy.Contains(leader) && !rival.IsGivenUp && !IsDeleted(rival)
+            && !_committed.Exists(other =>
+                other.Header.NextOffset > rival.Header.BaseOffset && other.Writers.GetValueOrDefault(leader) > rival.Writers[leader]);
     }
 
     /// <summary>Revokes the committed batches from an offset on.</summary>
