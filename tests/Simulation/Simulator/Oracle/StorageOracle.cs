@@ -153,9 +153,11 @@ internal sealed class StorageOracle
     private static IEnumerable<TopicPartition> PartitionsOf(MetadataImage image) =>
         image.Topics.Values.SelectMany(topic => topic.Partitions, (topic, partition) => new TopicPartition(topic.Name, partition.Index));
 
-    private (PartitionLedger Ledger, LossJudge Judge) Of(TopicPartition partition)
+    private (PartitionLedger Ledger, LossJudge Judge) Of(TopicPartition partition) =>
+        _partitions.TryGetValue(partition, out var known) ? known : Add(partition);
+
+    private (PartitionLedger Ledger, LossJudge Judge) Add(TopicPartition partition)
     {
-        if (_partitions.TryGetValue(partition, out var known)) return known;
         var ledger = new PartitionLedger(partition, () => _deletedBefore(partition));
         var allowsUnclean = _features.UncleanElections == UncleanElections.ByOperator
             || (_features.UncleanElections == UncleanElections.ByConfig && partition.Topic == ClusterRun.Topic);
@@ -256,13 +258,15 @@ internal sealed class StorageOracle
             return leadership.Node.State != NodeState.Ended;
         }
         if (leadership.Epoch < ledger.RewoundIn) return false;
-        if (replica.HighWatermark != leadership.HighWatermark)
-        {
-            leadership.HighWatermark = replica.HighWatermark;
-            var leader = leadership.Broker;
-            ledger.Commit(leader.Id, leadership.Epoch, replica.HighWatermark, () => CopyCensus.Stored(ledger, leader));
-        }
+        if (replica.HighWatermark != leadership.HighWatermark) Commit(leadership, ledger, replica.HighWatermark);
         return leadership.Node.State != NodeState.Ended;
+    }
+
+    /// <summary>This is not part of <see cref="Follow"/>, which would allocate the closure in every step.</summary>
+    private static void Commit(Leadership leadership, PartitionLedger ledger, Offset highWatermark)
+    {
+        leadership.HighWatermark = highWatermark;
+        ledger.Commit(leadership.Broker.Id, leadership.Epoch, highWatermark, () => CopyCensus.Stored(ledger, leadership.Broker));
     }
 
     /// <returns>False if the broker doesn't show the replica yet.</returns>
