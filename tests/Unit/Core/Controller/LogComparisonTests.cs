@@ -239,6 +239,20 @@ public sealed class LogComparisonTests
     }
 
     [Fact]
+    public void The_epoch_of_an_accepted_loss_survives_a_snapshot()
+    {
+        CrashAll(returning: [2]);
+        _cluster.ReportPosition(2, "t", end: 70, highWatermark: 60, (0, 0));
+        Assert.Equal(ErrorCode.None, _cluster.Elect(ElectionType.Unclean, "t"));
+        var election = Partition.LeaderEpoch;
+        _cluster.Do(new ControllerCommand.AcceptDataLoss([new("t", 0)]));
+
+        var reader = new WireReader(WireWriter.ToBytes(ClusterSnapshot.Of(_cluster.State).Write).AsSpan());
+
+        Assert.Equal(election, ClusterSnapshot.Read(ref reader).Restore().Image.Topic("t")!.Partitions[0].LossEpoch);
+    }
+
+    [Fact]
     public void A_second_lost_tail_does_not_hide_the_first()
     {
         CrashAll();
