@@ -69,6 +69,9 @@ internal sealed class AssignedPartition(TopicPartition id)
     /// <summary>The leader is unknown until the metadata are requested again.</summary>
     public bool IsStale { get; set; }
 
+    /// <summary>The last offset at which a fetch got KAFKA_STORAGE_ERROR, or None. The consumer retries there until a repair.</summary>
+    public Offset StorageErrorAt { get; private set; } = Offset.None;
+
     /// <summary>The error that the application gets instead of records. Nothing is fetched until the application has received it.</summary>
     public Exception? Error { get; set; }
 
@@ -273,6 +276,10 @@ internal sealed class AssignedPartition(TopicPartition id)
                 Seek(Offset.None);
                 WasOutOfRange = true;
                 return FetchResult.OutOfRange;
+            case ErrorCode.KafkaStorageError when StorageErrorAt != from:
+                StorageErrorAt = from;
+                IsStale = true;
+                return FetchResult.StorageError;
             case var error when ErrorTexts.IsRetriable(error):
                 IsStale = true;
                 return FetchResult.Stale;
@@ -350,6 +357,9 @@ internal enum FetchResult
 
     /// <summary>The broker no longer leads the partition, or can't serve it now.</summary>
     Stale,
+
+    /// <summary>The first storage error at this offset. Further ones count as <see cref="Stale"/>.</summary>
+    StorageError,
 
     /// <summary>The offset is before the start or after the end of the log.</summary>
     OutOfRange,

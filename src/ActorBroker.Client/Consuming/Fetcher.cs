@@ -211,5 +211,6 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
     {
         if (result == FetchResult.OutOfRange) Log.OutOfRange(_log, partition, options.OffsetReset);
         else if (result == FetchResult.Truncated) Log.Truncated(_log, partition);
+        else if (result == FetchResult.StorageError) Log.StorageError(_log, partition);
     }
 }

@@ -23,6 +23,10 @@ internal static partial class Log
         + "offset where the logs diverge")]
     public static partial void Truncated(ILogger logger, TopicPartition partition);
 
+    [LoggerMessage(12016, LogLevel.Warning,
+        "The broker can't read the next records of {Partition}; retrying. If this persists, run 'actorbroker cluster status'")]
+    public static partial void StorageError(ILogger logger, TopicPartition partition);
+
     [LoggerMessage(12006, LogLevel.Information, "{Group}: assigned {Partitions}")]
     public static partial void Assigned(ILogger logger, string group, string partitions);
 

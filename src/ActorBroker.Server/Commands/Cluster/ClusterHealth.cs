@@ -103,7 +103,7 @@ internal sealed record ClusterHealth(
             Voters = [.. quorum?.Voters.Select(voter => voter.Value) ?? []],
             VotersNotCounting = [.. quorum?.NotCounting.Select(voter => voter.Value) ?? []],
             FaultyPartitions = report.Partitions.Count(p => p.Faults.Length > 0),
-            DataLossPartitions = report.Partitions.Count(p => p.Losses.Length > 0),
+            DataLossPartitions = report.Partitions.Count(p => LostRecords.Of(p).Any()),
         };
         // The new replicas of a partition that is being reassigned still have to catch up.
         var isBehind = topics.Any(t => t.Partitions.Any(

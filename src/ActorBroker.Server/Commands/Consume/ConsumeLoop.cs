@@ -2,6 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Shares;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
@@ -22,6 +23,9 @@ internal sealed class ConsumeLoop(
 
     /// <summary>The time of <c>--timeout-ms</c> starts with the first answer to a fetch, or at the latest after this time.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>The offset of the last warning about a storage error, for each partition.</summary>
+    private readonly Dictionary<TopicPartition, Offset> _warnedAt = [];
 
     /// <returns>The number of printed records.</returns>
     public async Task<long> ReadAsync(CancellationToken cancellation)
@@ -44,6 +48,7 @@ internal sealed class ConsumeLoop(
                 var records = await consumer.PollAsync(PollTime, cancellation, (int)Math.Min(left, MaxUnwritten));
                 await print(records);
                 consumer.FinishRead();
+                if (records.Count == 0) WarnOfStorageErrors(consumer);
                 return records.Count > 0;
             },
             lag: () => consumer.Lags() is { Count: > 0 } lags ? lags.Sum(partition => partition.Lag) : null,
@@ -78,6 +83,16 @@ internal sealed class ConsumeLoop(
             },
             lag: () => reader.HasFetched ? 0 : null,
             cancellation);
+    }
+
+    private void WarnOfStorageErrors(RecordConsumer consumer)
+    {
+        foreach (var (partition, offset) in consumer.Partitions.Offsets(p => p.StorageErrorAt == p.Next ? p.Next : Offset.None))
+        {
+            if (_warnedAt.GetValueOrDefault(partition, Offset.None) == offset) continue;
+            _warnedAt[partition] = offset;
+            io.Warn($"The broker can't read {partition} at offset {offset}. Retrying. For the cause, run: actorbroker cluster status");
+        }
     }
 
     /// <param name="poll">Gets the number of records that may still be printed, and the function that prints. Returns whether records

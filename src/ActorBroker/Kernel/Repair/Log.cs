@@ -22,4 +22,9 @@ internal static partial class Log
 
     [LoggerMessage(6105, LogLevel.Information, "{Partition}: rewrote the first segment without the deleted records before offset {Start}")]
     public static partial void PrefixDropped(ILogger log, TopicPartition partition, Offset start);
+
+    [LoggerMessage(6106, LogLevel.Warning,
+        "{Partition}: applied an accepted loss to the segment with offsets {Offsets}. Consumers skip the lost records; {Remaining} corrupt "
+        + "ranges remain in it")]
+    public static partial void LossApplied(ILogger log, TopicPartition partition, OffsetRange offsets, int remaining);
 }

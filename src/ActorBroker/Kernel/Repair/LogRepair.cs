@@ -50,7 +50,8 @@ internal sealed class LogRepair(RepairEnvironment environment, RepairRequest req
         }).ConfigureAwait(false);
         if (!isPrepared) return null;
         if (await CompleteAsync(() => new(_log, corrupt.From, environment.NowMs)).ConfigureAwait(false) is not { } repair) return null;
-        Log.Repaired(environment.Log, _log.Partition, repair.Offsets, repair.FilledBytes, repair.Remaining.Count);
+        if (sources is [AcceptedLossSource]) Log.LossApplied(environment.Log, _log.Partition, repair.Offsets, repair.Remaining.Count);
+        else Log.Repaired(environment.Log, _log.Partition, repair.Offsets, repair.FilledBytes, repair.Remaining.Count);
         return Offset.Max(repair.Offsets.To, corrupt.From + 1);
     }
 
