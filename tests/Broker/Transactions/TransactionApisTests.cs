@@ -102,6 +102,43 @@ public sealed class TransactionApisTests : IAsyncLifetime
         Assert.True(_log.Has("t-0: aborted the transaction that begins at offset 0"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_that_was_open_at_a_loss_commits_if_it_has_an_epoch_of_its_own(bool keepsEpoch)
+    {
+        Assert.Equal(ErrorCode.None, await AddAsync(version: 3, 0));
+        Assert.Equal(ErrorCode.None, await ProduceAsync(0, "kept", version: 11));
+        var keptBytes = _disk.ReadAll(SegmentOf(First)).Length;
+        Assert.Equal(ErrorCode.None, await ProduceAsync(0, "lost", version: 11, sequence: 1));
+        await LoseTailAsync(First, keptBytes);
+
+        if (keepsEpoch) await _client.AskAsync(new EndTxnRequest(Id, _producer.Id, _producer.Epoch, Committed: true), 3);
+        else await EndAsync(commits: true);
+        await Waiting.UntilAsync(async () => (await DescribeAsync()).State == "CompleteCommit");
+
+        var fetched = await FetchAsync(0, IsolationLevel.ReadCommitted);
+        Assert.Equal(["kept"], Values(fetched));
+        Assert.Equal(keepsEpoch, fetched.Head.AbortedTransactions is [_]);
+    }
+
+    [Fact]
+    public async Task A_commit_in_the_epoch_after_a_restart_does_not_take_in_a_transaction_whose_marker_was_lost()
+    {
+        Assert.Equal(ErrorCode.None, await AddAsync(version: 3, 0));
+        Assert.Equal(ErrorCode.None, await ProduceAsync(0, "aborted", version: 11));
+        var withoutMarker = _disk.ReadAll(SegmentOf(First)).Length;
+        await AbortAsync(keepsEpoch: true);
+        await InitAsync();
+        Assert.Equal(ErrorCode.None, await AddAsync(version: 3, 0));
+        await LoseTailAsync(First, withoutMarker);
+
+        await _client.AskAsync(new EndTxnRequest(Id, _producer.Id, _producer.Epoch, Committed: true), 3);
+        await Waiting.UntilAsync(async () => (await DescribeAsync()).State == "CompleteCommit");
+
+        Assert.Equal(Offset.Zero, await FirstAbortedAsync());
+    }
+
     [Fact]
     public async Task Offsets_whose_abort_marker_was_in_a_lost_tail_are_not_committed_by_the_next_transaction()
     {

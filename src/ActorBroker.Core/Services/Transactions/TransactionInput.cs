@@ -64,7 +64,9 @@ internal abstract record TransactionEffect
     /// <summary>Have the partitions' leaders append markers, then send <see cref="TransactionInput.MarkersWritten"/>.</summary>
     /// <param name="Attempt">The number of this attempt. Answers to earlier attempts must be ignored, because their markers could otherwise
     /// end the next transaction.</param>
-    public sealed record WriteMarkers(ProducerIdentity Producer, bool Commits, ImmutableArray<TopicPartition> Partitions, int Attempt)
+    /// <param name="EndsEpoch">True if this is the commit of the only transaction in the epoch before the producer's (KIP-890).</param>
+    public sealed record WriteMarkers(
+        ProducerIdentity Producer, bool Commits, ImmutableArray<TopicPartition> Partitions, int Attempt, bool EndsEpoch)
         : TransactionEffect;
 
     /// <summary>Send <see cref="TransactionInput.Retry"/> after this time, unless a later effect of this type replaces it.</summary>

@@ -281,8 +281,9 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
             return;
         }
         _attempt++;
+        var commits = state.Status is TransactionStatus.PrepareCommit;
         _effects.Add(new TransactionEffect.WriteMarkers(
-            state.Producer, state.Status is TransactionStatus.PrepareCommit, [.. _unmarked], _attempt));
+            state.Producer, commits, [.. _unmarked], _attempt, EndsEpoch: commits && state.ClientVersion >= FirstVersionWithEpochs));
         RetryAfter(RetryUnanswered);
     }
 

@@ -58,6 +58,10 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// reason.</summary>
     public bool IsDeadLetter { get; init; }
 
+    /// <summary>True for the marker of a producer that has one epoch for each transaction (KIP-890). It ends the transaction of the epoch
+    /// before its own, and no other.</summary>
+    public bool EndsEpoch { get; init; }
+
     /// <summary>True if the batch must not be stored, because one that precedes it was rejected.</summary>
     public virtual bool FollowsRejected => false;
 

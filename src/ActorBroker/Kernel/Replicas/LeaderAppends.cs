@@ -100,7 +100,7 @@ internal sealed class LeaderAppends
     public void ForgetKeys() => _conditions.Forget();
 
     /// <summary>Returns whether the marker of an open transaction may have been lost. It would then share the outcome of its producer's
-    /// next one. So it takes no more records, and any marker aborts it.</summary>
+    /// next one. So it takes no more records, and any marker that can't be shown to be its own aborts it.</summary>
     /// <param name="first">The offset at which the transaction begins, or none.</param>
     public bool IsInDoubt(Offset first) =>
         !first.IsNone && !LossEpoch.IsNone && PartitionLog.Epochs.At(Offset.Max(first, PartitionLog.LogStartOffset)) < LossEpoch;
@@ -219,7 +219,9 @@ internal sealed class LeaderAppends
     {
         var marker = ControlRecord.Of(request.Batch.Span);
         var error = marker is { } valid ? PartitionLog.Producers.Check(request.Header, valid.CoordinatorEpoch) : ErrorCode.InvalidRecord;
-        var doubtful = marker is { Type: ControlRecordType.Commit } && ContinuesDoubtful(request.Header) ? marker : null;
+        var isOwn = request.EndsEpoch
+            && PartitionLog.Producers.IsInTransaction(request.Header.ProducerId, (short)(request.Header.ProducerEpoch - 1));
+        var doubtful = marker is { Type: ControlRecordType.Commit } && !isOwn && ContinuesDoubtful(request.Header) ? marker : null;
         // The old transaction may look open only because its marker is corrupt. The coordinator retries until that is settled.
         if (error == ErrorCode.None && doubtful is not null && PartitionLog.Damage.IsStale) error = ErrorCode.KafkaStorageError;
         if (error != ErrorCode.None)

@@ -168,8 +168,8 @@ internal static partial class Log
     public static partial void Moved(ILogger log, TopicPartition partition, string folder);
 
     [LoggerMessage(2091, LogLevel.Warning,
-        "{Partition}: the transaction that begins at offset {First} was open when the log lost its last records, so it can only be "
-        + "aborted. read_committed consumers wait until its producer ends a transaction in this partition, or you run 'actorbroker "
+        "{Partition}: the transaction that begins at offset {First} was open when the log lost its last records, so it can't be "
+        + "continued. read_committed consumers wait until its producer ends a transaction in this partition, or you run 'actorbroker "
         + "transactions abort' with --topic, --partition and --start-offset")]
     public static partial void TransactionInDoubt(ILogger log, TopicPartition partition, Offset first);
 

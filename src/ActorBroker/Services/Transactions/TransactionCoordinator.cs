@@ -239,7 +239,7 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
             environment.BrokerAt(ofLeader.Key)?.Tell(
                 new WriteMarkers(
                     request, markers.Producer, markers.Commits,
-                    [.. ofLeader.Select(each => new MarkedPartition(each.Partition, each.Image!.LeaderEpoch))]),
+                    [.. ofLeader.Select(each => new MarkedPartition(each.Partition, each.Image!.LeaderEpoch))], markers.EndsEpoch),
                 Self);
     }
 }

@@ -64,7 +64,7 @@ internal sealed class TransactionCoordinators : CoordinatorRunner
     private async Task<MarkersWritten> WriteAsync(WriteMarkers write)
     {
         var errors = await Task.WhenAll(write.Partitions.Select(marked => _markers.WriteAsync(
-            marked.Partition, marked.LeaderEpoch, write.Producer, write.Commits, write.Request.CoordinatorEpoch.Value)))
+            marked.Partition, marked.LeaderEpoch, write.Producer, write.Commits, write.Request.CoordinatorEpoch.Value, write.EndsEpoch)))
                 .ConfigureAwait(false);
         ImmutableArray<TopicPartition> written =
         [

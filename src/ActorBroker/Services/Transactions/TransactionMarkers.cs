@@ -19,9 +19,10 @@ internal sealed class TransactionMarkers(
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     /// <param name="leaderEpoch">Only the leader of this epoch appends the marker. With none, any leader does.</param>
+    /// <param name="endsEpoch">See <see cref="AppendRequest.EndsEpoch"/>.</param>
     /// <returns>A task that ends when the marker is committed or refused.</returns>
     public Task<ErrorCode> WriteAsync(
-        TopicPartition partition, Epoch leaderEpoch, ProducerIdentity producer, bool commits, int coordinatorEpoch)
+        TopicPartition partition, Epoch leaderEpoch, ProducerIdentity producer, bool commits, int coordinatorEpoch, bool endsEpoch)
     {
         if (!replicas.TryFind(partition.Topic, partition.Partition, out var replica))
             return Task.FromResult(replicas.WhyMissing(partition.Topic, partition.Partition));
@@ -35,6 +36,7 @@ internal sealed class TransactionMarkers(
             Acks = -1,
             Timeout = Timeout,
             KnownEpoch = leaderEpoch,
+            EndsEpoch = endsEpoch,
         };
         appender.Append(append, replica);
         return append.Done;

@@ -29,9 +29,11 @@ internal static class TransactionMessages
     public sealed record PartitionVerified(ErrorCode Error) : ITransactionMessage;
 
     /// <summary>A coordinator asks a leader to append markers. The answer is <see cref="MarkersWritten"/>.</summary>
+    /// <param name="EndsEpoch">See <see cref="Replicas.AppendRequest.EndsEpoch"/>.</param>
     [Message("write-markers")]
     public sealed record WriteMarkers(
-        MarkerRequest Request, ProducerIdentity Producer, bool Commits, ImmutableArray<MarkedPartition> Partitions) : ITransactionMessage;
+        MarkerRequest Request, ProducerIdentity Producer, bool Commits, ImmutableArray<MarkedPartition> Partitions,
+        [Tag(0)] bool EndsEpoch = false) : ITransactionMessage;
 
     /// <param name="Partitions">The partitions that have the marker.</param>
     /// <param name="HasRefused">True if other partitions have refused the marker, and don't get it by this request.</param>

@@ -59,6 +59,9 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     /// <summary>The highest epoch in which a broker has led the partition.</summary>
     public Epoch LedIn { get; set; } = Epoch.None;
 
+    /// <summary>The leader epoch in which the controller last reported a loss, or none.</summary>
+    public Epoch LossReportedIn { get; set; } = Epoch.None;
+
     /// <summary>True once a batch has been revoked or given up. Clients can then see the consequences.</summary>
     public bool HasLost { get; private set; }
 
@@ -275,6 +278,10 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
             {
                 decided.Marker = batch;
                 decided.WasAborted |= batch.Decides == ControlRecordType.Abort;
+                // If a producer keeps its epoch, no leader can tell after a loss which of its transactions a commit is for.
+                if (batch.Decides == ControlRecordType.Abort && decided.Header.LeaderEpoch < LossReportedIn
+                    && decided.Header.ProducerEpoch == batch.Header.ProducerEpoch)
+                    CountAsLost(batch);
             }
             _undecided.RemoveAll(open => open.Marker is not null);
             return;

@@ -150,6 +150,6 @@ internal sealed class WriteTxnMarkersHandler(TransactionMarkers markers) : ApiHa
         topic.Name, await Task.WhenAll(Array.ConvertAll(topic.Partitions, async index => new TransactionPartitionResult(
             index,
             await markers.WriteAsync(
-                new(topic.Name, index), Epoch.None, new(marker.ProducerId, marker.ProducerEpoch), marker.Commits, marker.CoordinatorEpoch)
-                .ConfigureAwait(false)))).ConfigureAwait(false));
+                new(topic.Name, index), Epoch.None, new(marker.ProducerId, marker.ProducerEpoch), marker.Commits, marker.CoordinatorEpoch,
+                endsEpoch: marker.TransactionVersion >= 2).ConfigureAwait(false)))).ConfigureAwait(false));
 }
