@@ -290,7 +290,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
     /// <summary>Returns the offset after the last batch to keep.</summary>
     private Offset FindEnd()
     {
-        var from = Offset.Max(_known.Flushed + -1, _segments[0].BaseOffset);
+        // The frames can end before the flushed end, and the file can be shorter still.
+        var from = Offset.Max(Offset.Min(_known.Flushed, _segments[^1].EndOffset) + -1, _segments[0].BaseOffset);
         var first = _segments.FindLastIndex(segment => segment.BaseOffset <= from);
         return FindEnd(first, FrameKey.Of(from)) ?? FindEnd(first, FrameKey.Start) ?? _segments[first].BaseOffset;
     }

@@ -1,5 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Frames;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
@@ -89,6 +90,36 @@ public sealed class RecoveryTableTests
                 log.RepairFrom(intact);
                 Assert.Equal(expected.Where(line => !IsEmptyBatch(line)), Describe(log).Where(line => !IsEmptyBatch(line)));
             }
+    }
+
+    /// <summary>Frames are written after their batches, so a crash can leave any number of them.</summary>
+    [Fact]
+    public void A_truncated_or_missing_active_segment_ends_the_log_however_many_of_its_frames_are_left()
+    {
+        var batches = Enumerable.Range(0, 5).Select(InOwnEpoch).ToList();
+        var (disk, checkpoint) = Stopped(batches);
+        var frames = disk.PathOf(0, SegmentName.Frames);
+        Assert.InRange(disk.Files.ReadAll(frames).Length / Frame.EntryBytes, batches.Count, int.MaxValue);
+        for (var frameBytes = 0; frameBytes <= disk.Files.ReadAll(frames).Length; frameBytes += Frame.EntryBytes)
+            for (var kept = 0; kept < batches.Count; kept++)
+            {
+                var damaged = CopyOf(disk);
+                damaged.Files.Truncate(frames, frameBytes);
+                if (kept == 0) damaged.Files.DeleteFile(disk.PathOf(0));
+                else damaged.Files.Truncate(disk.PathOf(0), kept * batches[0].Length);
+
+                using var log = damaged.Open(Config, checkpoint);
+
+                Assert.Equal((kept, batches.Count), (log.LogEndOffset.Value, log.Damage.LostTail?.Flushed.Value));
+                Assert.Equal(batches.Take(kept), log.ReadAll());
+            }
+
+        static byte[] InOwnEpoch(int offset)
+        {
+            using var batch = new RecordBatchBuilder(new() { BaseOffset = new(offset), LeaderEpoch = new(offset) });
+            batch.Append(TestBatch.Time, default, "value"u8.ToArray());
+            return batch.Build();
+        }
     }
 
     /// <summary>The closed segment has gaps and a digest, and the active one has neither.</summary>
