@@ -35,6 +35,10 @@ internal sealed class ProducerStates
     /// <summary>Returns whether the log has records of an unfinished transaction of this producer, in any epoch.</summary>
     public bool HasOpenTransaction(long producerId) => !OpenTransactionOf(producerId).IsNone;
 
+    /// <summary>Returns whether the producer's unfinished transaction is from before one of its epochs.</summary>
+    public bool HasOpenTransactionBefore(long producerId, int epoch) =>
+        _producers is not null && _producers.TryGetValue(producerId, out var known) && known.Epoch < epoch && !known.OpenTransaction.IsNone;
+
     /// <summary>Returns the offset at which the producer's unfinished transaction begins, or none.</summary>
     public Offset OpenTransactionOf(long producerId) =>
         _producers is not null && _producers.TryGetValue(producerId, out var known) ? known.OpenTransaction : Offset.None;

@@ -184,7 +184,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         }
         if (segment.Aborts is not { } aborts) return;
         var isShort = _folder.BytesOf(segment.Id, SegmentName.Aborts) < (long)aborts.Count * AbortFile.EntryBytes;
-        var mayBeTorn = segment.EndOffset >= _known.Flushed; // The file is flushed only after its segment is closed.
+        var mayBeTorn = nextBase is null || segment.EndOffset >= _known.Flushed; // The file is flushed only after its segment is closed.
         if (isShort || (mayBeTorn && aborts.Intact().Count < aborts.Count)) _damage.MarkStale(segment.BaseOffset);
     }
 
@@ -282,19 +282,22 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
     private bool IsCorruption(LogSegment segment, OffsetRange bad, bool isFollowed)
     {
         if (isFollowed) return IsDurable(bad);
-        var isShort = _folder.BytesOf(segment.Id, SegmentName.Log) < segment.SizeBytes;
-        if (segment == _segments[^1]) return !isShort && bad.To <= _known.Flushed;
-        return isShort ? _isSameBoot || bad.To <= _known.Flushed : IsDurable(bad);
+        if (segment == _segments[^1]) return !IsShort(segment) && bad.To <= _known.Flushed;
+        return IsShort(segment) ? _isSameBoot || bad.To <= _known.Flushed : IsDurable(bad);
     }
 
     /// <summary>Returns the offset after the last batch to keep.</summary>
     private Offset FindEnd()
     {
-        // The frames can end before the flushed end, and the file can be shorter still.
-        var from = Offset.Max(Offset.Min(_known.Flushed, _segments[^1].EndOffset) + -1, _segments[0].BaseOffset);
+        var from = Offset.Max(_known.Flushed + -1, _segments[0].BaseOffset);
         var first = _segments.FindLastIndex(segment => segment.BaseOffset <= from);
-        return FindEnd(first, FrameKey.Of(from)) ?? FindEnd(first, FrameKey.Start) ?? _segments[first].BaseOffset;
+        var end = FindEnd(first, FrameKey.Of(from));
+        // The walk reads no batch if the frames end before that offset, or in a gap.
+        if (end == _segments[^1].EndOffset && IsShort(_segments[^1])) end = null;
+        return end ?? FindEnd(first, FrameKey.Start) ?? _segments[first].BaseOffset;
     }
+
+    private bool IsShort(LogSegment segment) => _folder.BytesOf(segment.Id, SegmentName.Log) < segment.SizeBytes;
 
     /// <returns>Null if no batch from the key on is kept.</returns>
     private Offset? FindEnd(int first, FrameKey from)

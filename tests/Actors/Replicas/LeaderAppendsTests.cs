@@ -135,19 +135,46 @@ public sealed class LeaderAppendsTests : TestKit
     public void A_commit_waits_while_corruption_may_hide_that_a_transaction_from_before_a_loss_has_ended()
     {
         var log = _disk.PartitionLog!;
-        using var old = new RecordBatchBuilder(new() { ProducerId = 1, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true });
-        old.Append(0, default, "a"u8.ToArray());
-        var batch = old.Build();
-        RecordBatchHeader.TryRead(batch, out var header);
-        log.Append(batch, header, Epoch.Zero, nowMs: 0);
+        var open = InTransaction(epoch: 0);
+        log.Append(open.Batch.ToArray(), open.Header, Epoch.Zero, nowMs: 0);
         log.Damage.MarkStale(Offset.Zero);
         var marker = new ControlRecord(ControlRecordType.Commit, CoordinatorEpoch: 0).ToBatch(0, producerId: 1, producerEpoch: 0);
-        RecordBatchHeader.TryRead(marker, out header);
+        RecordBatchHeader.TryRead(marker, out var header);
         var commit = new TestAppend { Batch = marker, Header = header, Acks = -1 };
 
         Lead(lossEpoch: new(1)).Add(commit);
 
         Assert.Equal((ErrorCode.KafkaStorageError, Offset.Zero), (commit.Error, log.Producers.FirstOpenTransaction));
+    }
+
+    /// <summary>No loss has been reported, and a transaction of producer epoch 3 is open.</summary>
+    [Theory]
+    [InlineData(3, ErrorCode.InvalidProducerEpoch, ControlRecordType.Commit)]
+    [InlineData(4, ErrorCode.None, ControlRecordType.Commit)]
+    [InlineData(5, ErrorCode.None, ControlRecordType.Abort)]
+    public void A_commit_that_ends_an_epoch_applies_to_no_other_transaction(short epoch, ErrorCode error, ControlRecordType stored)
+    {
+        var open = InTransaction(epoch: 3);
+        _disk.PartitionLog!.Append(open.Batch.ToArray(), open.Header, Epoch.Zero, nowMs: 0);
+        var marker = new ControlRecord(ControlRecordType.Commit, CoordinatorEpoch: 0).ToBatch(0, producerId: 1, epoch);
+        RecordBatchHeader.TryRead(marker, out var header);
+        var commit = new TestAppend { Batch = marker, Header = header, Acks = -1, EndsEpoch = true };
+
+        Lead().Add(commit);
+
+        Assert.Equal((error, stored), (commit.Error, ControlRecord.Of(commit.Batch.Span)?.Type));
+    }
+
+    [Fact]
+    public void A_transaction_whose_marker_is_missing_takes_no_records_of_a_later_epoch()
+    {
+        var open = InTransaction(epoch: 3);
+        _disk.PartitionLog!.Append(open.Batch.ToArray(), open.Header, Epoch.Zero, nowMs: 0);
+        var next = InTransaction(epoch: 4);
+
+        Lead().Add(next);
+
+        Assert.Equal(ErrorCode.TransactionAbortable, next.Error);
     }
 
     [Fact]
@@ -199,6 +226,16 @@ public sealed class LeaderAppendsTests : TestKit
     private void RunEffects(LeaderAppends appends)
     {
         while (_leader!.TryTakeEffect(out var effect)) appends.Answer(effect.Request, effect.Error);
+    }
+
+    private static TestAppend InTransaction(short epoch)
+    {
+        using var records = new RecordBatchBuilder(
+            new() { ProducerId = 1, ProducerEpoch = epoch, BaseSequence = 0, IsTransactional = true });
+        records.Append(0, default, "a"u8.ToArray());
+        var batch = records.Build();
+        RecordBatchHeader.TryRead(batch, out var header);
+        return new() { Batch = batch, Header = header, Acks = -1 };
     }
 
     private LeaderAppends Lead(Epoch? lossEpoch = null)

@@ -74,6 +74,8 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         var lastLeader = !leader.IsNone ? BrokerId.None : before.Leader.IsNone ? before.LastLeader : before.Leader;
         var isNewEpoch = edit.NewLeaderEpoch || leader != before.Leader || before.Replicas.Except(replicas).Any();
         var epoch = isNewEpoch ? before.LeaderEpoch.Next() : before.LeaderEpoch;
+        var lacksDiverged = !leader.IsNone && leader != before.Leader
+            && health.Faults.Any(fault => fault is { Kind: ReplicaFaultKind.Diverged, IsAccepted: false } && fault.Replica != leader);
         var after = new PartitionImage(before.Index, replicas, isr, leader, epoch, before.PartitionEpoch + 1)
         {
             Elr = elr,
@@ -84,7 +86,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
             UncleanEpoch = isUnclean ? before.LeaderEpoch.Next()
                 : !before.Health.Faults.IsEmpty && CompletesAcceptedLoss(before, replicas, isr.Remove(leader)) ? epoch
                 : before.UncleanEpoch,
-            LossEpoch = loss is null ? before.LossEpoch : epoch,
+            LossEpoch = loss is not null || lacksDiverged ? epoch : before.LossEpoch,
             Health = health.IsHealthy ? PartitionHealth.Healthy : health with
             {
                 LastKnownElr = isUnclean || isr.Length >= least ? [] : health.LastKnownElr.RemoveAll(isr.Contains),

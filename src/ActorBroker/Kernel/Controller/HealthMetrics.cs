@@ -34,7 +34,7 @@ internal static class HealthMetrics
             "Number of offsets in corrupt log ranges that have yet to be restored from other replicas");
         Add(
             "actorbroker_data_loss_partitions", image => [new(PartitionsOf(image).Count(p => !p.Health.Losses.IsEmpty))],
-            "Partitions with unresolved data loss (see 'actorbroker log accept-loss')");
+            "Partitions with a lost log end that is not yet accepted (see 'actorbroker log accept-loss')");
         Add(
             "actorbroker_log_comparison_partitions",
             image => [new(PartitionsOf(image).Count(p => !LogComparison.AwaitedBy(p).IsEmpty))],

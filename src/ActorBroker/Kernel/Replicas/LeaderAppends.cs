@@ -131,8 +131,10 @@ internal sealed class LeaderAppends
         else Stage(request);
     }
 
-    private bool ContinuesDoubtful(in RecordBatchHeader batch) =>
-        batch.Attributes.IsTransactional && IsInDoubt(PartitionLog.Producers.OpenTransactionOf(batch.ProducerId));
+    /// <summary>A coordinator lets a producer write in a new epoch only after its markers. So one is lost, even without a report.</summary>
+    private bool ContinuesDoubtful(in RecordBatchHeader batch) => batch.Attributes.IsTransactional
+        && (IsInDoubt(PartitionLog.Producers.OpenTransactionOf(batch.ProducerId))
+            || (PartitionLog.Producers.HasOpenTransactionBefore(batch.ProducerId, batch.ProducerEpoch) && !PartitionLog.Damage.IsStale));
 
     /// <summary>Coordinators and the delivery of delayed records write what a broker has already accepted.</summary>
     private bool IsOfNewProducer(AppendRequest request) =>
@@ -218,10 +220,14 @@ internal sealed class LeaderAppends
     private void AddMarker(AppendRequest request)
     {
         var marker = ControlRecord.Of(request.Batch.Span);
-        var error = marker is { } valid ? PartitionLog.Producers.Check(request.Header, valid.CoordinatorEpoch) : ErrorCode.InvalidRecord;
-        var isOwn = request.EndsEpoch
-            && PartitionLog.Producers.IsInTransaction(request.Header.ProducerId, (short)(request.Header.ProducerEpoch - 1));
-        var doubtful = marker is { Type: ControlRecordType.Commit } && !isOwn && ContinuesDoubtful(request.Header) ? marker : null;
+        var (producers, id, epoch) = (PartitionLog.Producers, request.Header.ProducerId, request.Header.ProducerEpoch);
+        var error = marker is not { } valid ? ErrorCode.InvalidRecord
+            : request.EndsEpoch && producers.IsInTransaction(id, epoch) ? ErrorCode.InvalidProducerEpoch // The marker is late (KIP-1228).
+            : producers.Check(request.Header, valid.CoordinatorEpoch);
+        var mayEndAnother = request.EndsEpoch
+            ? producers.HasOpenTransactionBefore(id, epoch - 1)
+            : IsInDoubt(producers.OpenTransactionOf(id));
+        var doubtful = marker is { Type: ControlRecordType.Commit } && mayEndAnother ? marker : null;
         // The old transaction may look open only because its marker is corrupt. The coordinator retries until that is settled.
         if (error == ErrorCode.None && doubtful is not null && PartitionLog.Damage.IsStale) error = ErrorCode.KafkaStorageError;
         if (error != ErrorCode.None)

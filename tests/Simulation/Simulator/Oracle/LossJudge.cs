@@ -33,8 +33,7 @@ internal sealed class LossJudge(PartitionLedger ledger)
         _eligibleBefore.TryAdd(image.LeaderEpoch, [.. before.Isr, .. before.Elr, .. before.LastKnownElr]);
         foreach (var fault in image.Health.Faults.Where(fault => fault is { Kind: ReplicaFaultKind.Unrepairable, IsAccepted: true }))
             if (!before.Health.Faults.Contains(fault)) ledger.GiveUp(fault.From, EndOf(fault.To));
-        if (image.Health.Losses.Except(before.Health.Losses).Any() || image.UncleanEpoch != before.UncleanEpoch)
-            ledger.LossReportedIn = image.LeaderEpoch;
+        if (image.LossEpoch != before.LossEpoch && image.Health.HasLoss) ledger.LossReportedIn = image.LossEpoch;
         foreach (var loss in image.Health.Losses) _reports[loss] = image.LeaderEpoch;
         return image.Health.Losses.Except(before.Health.Losses)
             .Select(loss => Objection(loss, image) is { } why ? $"the controller reports {loss} in {ledger.Partition}, but {why}" : null)

@@ -179,6 +179,18 @@ public sealed class LogComparisonTests
         Assert.Empty(Partition.Health.Faults);
     }
 
+    [Theory]
+    [InlineData(50, false)]
+    [InlineData(60, true)]
+    public void Electing_a_leader_that_lacks_the_records_of_a_diverged_replica_begins_the_epoch_of_a_loss(long highWatermark, bool isLoss)
+    {
+        _cluster.ReportFault(2, "t", ReplicaFaultKind.Diverged, from: 50, to: 100);
+        for (var id = 0; id < 2; id++) _cluster.ReportPosition(id, "t", end: 60, highWatermark, (0, 0), (1, 50));
+        _cluster.ReportPosition(2, "t", end: 100, highWatermark: 100, (0, 0));
+
+        Assert.Equal((isLoss ? 0 : 2, isLoss ? Partition.LeaderEpoch : Epoch.None), (Partition.Leader.Value, Partition.LossEpoch));
+    }
+
     /// <summary>Broker 1 is down meanwhile, and has the same records as the diverged broker 2.</summary>
     [Fact]
     public void Records_that_a_diverged_replica_has_given_up_stay_revoked()

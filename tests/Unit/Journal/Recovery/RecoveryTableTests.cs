@@ -113,13 +113,23 @@ public sealed class RecoveryTableTests
                 Assert.Equal((kept, batches.Count), (log.LogEndOffset.Value, log.Damage.LostTail?.Flushed.Value));
                 Assert.Equal(batches.Take(kept), log.ReadAll());
             }
+    }
 
-        static byte[] InOwnEpoch(int offset)
+    [Fact]
+    public void A_missing_active_segment_whose_frames_end_in_a_gap_is_a_lost_tail()
+    {
+        var (disk, checkpoint) = Stopped([InOwnEpoch(0), InOwnEpoch(10)]);
+        using (var log = disk.Open(Config, checkpoint))
         {
-            using var batch = new RecordBatchBuilder(new() { BaseOffset = new(offset), LeaderEpoch = new(offset) });
-            batch.Append(TestBatch.Time, default, "value"u8.ToArray());
-            return batch.Build();
+            log.TruncateTo(new(5), TestBatch.Time);
+            log.Close(clean: true);
+            checkpoint = log.Checkpoint;
         }
+        disk.Files.DeleteFile(disk.PathOf(0));
+
+        using var opened = disk.Open(Config, checkpoint);
+
+        Assert.Equal((0, 5), (opened.LogEndOffset.Value, opened.Damage.LostTail?.Flushed.Value));
     }
 
     /// <summary>The closed segment has gaps and a digest, and the active one has neither.</summary>
@@ -158,6 +168,13 @@ public sealed class RecoveryTableTests
 
         Assert.Equal(3, log.Read(0).EndOffset.Value);
         Assert.Equal([(3, 6)], log.Corrupt());
+    }
+
+    private static byte[] InOwnEpoch(int offset)
+    {
+        using var batch = new RecordBatchBuilder(new() { BaseOffset = new(offset), LeaderEpoch = new(offset) });
+        batch.Append(TestBatch.Time, default, "value"u8.ToArray());
+        return batch.Build();
     }
 
     private static bool IsEmptyBatch(string line) => line.Length == 2 * RecordBatchHeader.SizeBytes;
