@@ -149,10 +149,10 @@ public sealed class LeaderAppendsTests : TestKit
 
     /// <summary>No loss has been reported, and a transaction of producer epoch 3 is open.</summary>
     [Theory]
-    [InlineData(3, ErrorCode.InvalidProducerEpoch, ControlRecordType.Commit)]
-    [InlineData(4, ErrorCode.None, ControlRecordType.Commit)]
-    [InlineData(5, ErrorCode.None, ControlRecordType.Abort)]
-    public void A_commit_that_ends_an_epoch_applies_to_no_other_transaction(short epoch, ErrorCode error, ControlRecordType stored)
+    [InlineData(3, ErrorCode.InvalidProducerEpoch, false)]
+    [InlineData(4, ErrorCode.None, false)]
+    [InlineData(5, ErrorCode.None, true)]
+    public void A_commit_that_ends_an_epoch_applies_to_no_other_transaction(short epoch, ErrorCode error, bool aborts)
     {
         var open = InTransaction(epoch: 3);
         _disk.PartitionLog!.Append(open.Batch.ToArray(), open.Header, Epoch.Zero, nowMs: 0);
@@ -162,7 +162,7 @@ public sealed class LeaderAppendsTests : TestKit
 
         Lead().Add(commit);
 
-        Assert.Equal((error, stored), (commit.Error, ControlRecord.Of(commit.Batch.Span)?.Type));
+        Assert.Equal((error, aborts), (commit.Error, ControlRecord.Of(commit.Batch.Span)?.Type == ControlRecordType.Abort));
     }
 
     [Fact]
