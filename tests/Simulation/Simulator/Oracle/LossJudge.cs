@@ -111,6 +111,9 @@ internal sealed class LossJudge(PartitionLedger ledger)
 
     private bool IsUnclean(WrittenBatch batch) => HasEndedUncleanly(batch.CommittedIn);
 
+    /// <summary>A report without an end begins at the new leader's end. Only a replica that still has the batch can show that the leader
+    /// has other records in its place.</summary>
     private bool IsReported(WrittenBatch batch) => _reports.Any(report => report.Value > batch.CommittedIn
-        && report.Key.From <= ledger.StartOf(batch) && batch.Header.NextOffset <= EndOf(report.Key.To));
+        && (report.Key.From <= ledger.StartOf(batch) || (report.Key.To.IsNone && batch.Copies.IsDestroyed))
+        && batch.Header.NextOffset <= EndOf(report.Key.To));
 }

@@ -118,10 +118,10 @@ public sealed class RecoveryTableTests
     [Fact]
     public void A_missing_active_segment_whose_frames_end_in_a_gap_is_a_lost_tail()
     {
-        var (disk, checkpoint) = Stopped([InOwnEpoch(0), InOwnEpoch(10)]);
+        var (disk, checkpoint) = Stopped([InOwnEpoch(0), InOwnEpoch(10), InOwnEpoch(11)]);
         using (var log = disk.Open(Config, checkpoint))
         {
-            log.TruncateTo(new(5), TestBatch.Time);
+            Assert.Equal(5, log.TruncateTo(new(5), TestBatch.Time).Value);
             log.Close(clean: true);
             checkpoint = log.Checkpoint;
         }
