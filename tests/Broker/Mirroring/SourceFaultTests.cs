@@ -111,6 +111,26 @@ public sealed class SourceFaultTests : MirrorTest
     }
 
     [Fact]
+    public async Task A_copy_that_has_lost_all_its_records_gets_them_again_even_if_its_log_starts_within_a_batch()
+    {
+        await Source.Client.ProduceAsync("t", 0, "deleted", "a", "b");
+        await Source.Client.DeleteRecordsAsync("t", 0, before: 1);
+        await Target.CreateAsync(Source.Address);
+        await Target.UntilCopiedAsync(Source, "t");
+        await Target.DisposeAsync();
+        Target.Disk.DeleteDirectory(Path.Combine("data", "t-0"));
+
+        await Target.StartAgainAsync();
+        await Target.UntilCopiedAsync(Source, "t");
+        await Target.DisposeAsync(); // The next start compares the last batch with the source's.
+        await Source.Client.ProduceAsync("t", 0, "c");
+        await Target.StartAgainAsync();
+
+        await Target.UntilCopiedAsync(Source, "t");
+        Assert.Equal(["a", "b", "c"], await Target.Client.ReadValuesAsync("t", 0, from: 1));
+    }
+
+    [Fact]
     public async Task A_recreated_topic_does_not_replace_the_copy_or_its_configs_and_offsets()
     {
         await Source.Client.ProduceAsync("t", 0, "old");

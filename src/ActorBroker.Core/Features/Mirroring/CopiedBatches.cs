@@ -18,8 +18,9 @@ internal static class CopiedBatches
     /// <summary>Checks the batches of a source, and returns those to append at <paramref name="end"/>. They share the source's bytes.
     /// The result stops early at a gap that is too large for one call.</summary>
     /// <param name="next">The end of the copy after the returned batches.</param>
+    /// <param name="isEmpty">True if the copy has no records. After a data loss, it can then end within the source's first batch.</param>
     /// <exception cref="InvalidDataException">A batch is corrupt, or overlaps the copy.</exception>
-    public static List<Memory<byte>> After(Offset end, ReadOnlyMemory<byte> source, out Offset next)
+    public static List<Memory<byte>> After(Offset end, ReadOnlyMemory<byte> source, out Offset next, bool isEmpty = false)
     {
         List<Memory<byte>> batches = [];
         next = end;
@@ -30,6 +31,11 @@ internal static class CopiedBatches
                 throw new InvalidDataException($"The source sent a corrupt batch at or after offset {next}: {error.Message}.");
             if (header.BaseOffset > MaxOffset)
                 throw new InvalidDataException($"The source sent the implausible offset {header.BaseOffset}.");
+            if (isEmpty && batch.Position == 0 && header.BaseOffset < end && end < header.NextOffset)
+            {
+                next = Fill(batches, AddRest(batches, batch.Bytes, end), header.NextOffset);
+                continue;
+            }
             // An empty batch on the source may cover offsets that have already been copied or filled.
             var isPlaceholder = header.BaseOffset < next && header.RecordCount == 0;
             if (header.BaseOffset < next && !isPlaceholder)
@@ -70,6 +76,35 @@ internal static class CopiedBatches
         }
         batches.Add(ProducerReset(end + batches.Count));
         return batches;
+    }
+
+    /// <summary>Adds the records of a batch from an offset on, in a new batch for each run of consecutive offsets.</summary>
+    /// <returns>The offset after the last record.</returns>
+    private static Offset AddRest(List<Memory<byte>> batches, ReadOnlySpan<byte> batch, Offset from)
+    {
+        using var records = RecordBatchReader.Open(batch, TopicRecordRules.Default.MaxDecompressedBytes);
+        var header = records.Header;
+        for (var record = records.GetEnumerator(); record.MoveNext();)
+        {
+            if (record.Current.Offset < from) continue;
+            from = Fill(batches, from, record.Current.Offset);
+            using var run = new RecordBatchBuilder(new()
+            {
+                BaseOffset = from,
+                Codec = header.Attributes.Codec,
+                TimestampType = header.Attributes.TimestampType,
+                IsTransactional = header.Attributes.IsTransactional,
+                ProducerId = header.ProducerId,
+                ProducerEpoch = header.ProducerEpoch,
+                BaseSequence = header.BaseSequence < 0 ? -1 : (int)((header.BaseSequence + (from - header.BaseOffset)) & int.MaxValue),
+            });
+            run.Append(record.Current);
+            for (var ahead = record; ahead.MoveNext() && ahead.Current.Offset == from + run.RecordCount; record = ahead)
+                run.Append(ahead.Current);
+            batches.Add(run.Build());
+            from += run.RecordCount;
+        }
+        return from;
     }
 
     private static byte[] ProducerReset(Offset at) =>

@@ -48,7 +48,7 @@ internal sealed class PartitionMirror(
                 await (phase is MirrorPhase.Sealing ? SealAsync() : FollowAsync()).ConfigureAwait(false);
                 return;
             }
-            catch (Exception e) when (SourceCluster.IsFailure(e) && !stopped.IsCancellationRequested)
+            catch (Exception e) when ((SourceCluster.IsFailure(e) || e is RecordFormatException) && !stopped.IsCancellationRequested)
             {
                 _progress.SourceEnd = Offset.None;
                 if (++_failures == FailuresBeforeReport) Log.Stalled(environment.Log, mirror.Name, log.Partition, e.Message);
@@ -101,6 +101,7 @@ internal sealed class PartitionMirror(
             throw new IOException($"The source's high watermark is {read.Committed}, which is below the end of the copy ({end}).");
         }
         var match = read?.From == last.LastOffset && RecordBatchHeader.TryRead(read.Batches.Span, out var same)
+            && same.BaseOffset >= Offset.Min(last.BaseOffset, log.LogStart) // Otherwise this log may have only the rest of that batch.
             ? LogTails.Compare(last, same, log.IsCompacted || IsAcceptedLoss(same))
             : TailMatch.Unknown;
         if (match is TailMatch.Different) return new(MirrorFaultKind.Diverged, last.BaseOffset, end);
@@ -141,7 +142,7 @@ internal sealed class PartitionMirror(
         if (end <= log.LogStart) _tombstones.IsCurrent(readAtMs);
         if (!Recorded.IsStarted) await ReportAsync(MirroredPartition.New with { IsStarted = true }).ConfigureAwait(false);
         if (log.HasTombstones && !IsRestore) await CheckTombstonesAsync(read, end, readAtMs).ConfigureAwait(false);
-        await log.AppendAsync(CopiedBatches.After(end, read.Batches, out end)).ConfigureAwait(false);
+        await log.AppendAsync(CopiedBatches.After(end, read.Batches, out end, isEmpty: end <= log.LogStart)).ConfigureAwait(false);
         if (end >= read.Committed) _tombstones.IsCurrent(readAtMs);
         environment.Progress.Copied(mirror.Name, read.Batches.Length);
         await log.DeleteBeforeAsync(Offset.Min(read.LogStart, end)).ConfigureAwait(false);

@@ -35,6 +35,28 @@ public class CopiedBatchesTests
     }
 
     [Fact]
+    public void An_empty_copy_that_ends_within_a_batch_gets_the_rest_of_its_records()
+    {
+        using var compacted = new RecordBatchBuilder(new()
+        {
+            BaseOffset = new(3),
+            Codec = CompressionCodec.Gzip,
+            ProducerId = 7,
+            ProducerEpoch = 1,
+            BaseSequence = 20,
+            IsTransactional = true,
+        });
+        foreach (var delta in (byte[])[0, 3, 4, 6]) compacted.AppendAt(delta, 1000 + delta, default, new[] { delta });
+
+        var copied = CopiedBatches.After(new(5), (byte[])[.. compacted.Build(), .. BatchAt(10, 1)], out var next, isEmpty: true);
+
+        Assert.Equal(
+            [(5, 0, -1, -1), (6, 2, 23, 1004), (8, 0, -1, -1), (9, 1, 26, 1006), (10, 1, -1, 1000)],
+            copied.Select(HeaderOf).Select(each => (each.BaseOffset.Value, each.RecordCount, each.BaseSequence, each.MaxTimestampMs)));
+        Assert.Equal((11, true, 7), (next.Value, HeaderOf(copied[1]).Attributes.IsTransactional, HeaderOf(copied[1]).ProducerId));
+    }
+
+    [Fact]
     public void A_corrupt_or_overlapping_batch_is_rejected()
     {
         var corrupt = BatchAt(5, 2);
