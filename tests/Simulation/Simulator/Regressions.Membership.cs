@@ -161,16 +161,28 @@ internal static partial class Regressions
         Assert.All(cluster.All, broker => Assert.Equal(0, broker.EndedByItself));
     }
 
-    /// <summary>Brokers that are all voters, without clients.</summary>
+    /// <summary>If the only voter is rolled back to before it became one, no broker campaigns, and so only this warning is left.</summary>
+    public static void A_broker_that_is_no_voter_says_how_to_recover_if_the_voters_respond_but_elect_nobody()
+    {
+        using var cluster = new Voters(2, observers: 1);
+        cluster[2].Crash();
+        cluster[2].Disk.DeleteDirectory(SimulatedBroker.DataFolder);
+        cluster[2].Start();
+
+        Assert.True(cluster.World.RunUntil(() => cluster[3].Voter.HasReportedNoQuorum, Limit * 2));
+    }
+
+    /// <summary>Voters, and brokers with higher ids that are none, without clients.</summary>
     private sealed class Voters : IDisposable
     {
-        public Voters(int count, int seed = 1, Features? features = null)
+        public Voters(int count, int seed = 1, Features? features = null, int observers = 0)
         {
             World = new(seed, Trace);
             var leaders = new LeaderLog();
-            All = [.. Enumerable.Range(1, count).Select(id => new SimulatedBroker(World, id, count, features ?? Features.None, leaders))];
+            int[] ids = [.. Enumerable.Range(1, count + observers)];
+            All = [.. ids.Select(id => new SimulatedBroker(World, id, count, features ?? Features.None, leaders))];
             foreach (var broker in All) broker.Start();
-            Serve(withinSeconds: 5, [.. Enumerable.Range(1, count)]);
+            Serve(withinSeconds: 5, ids);
             AreOneAkkaCluster(withinSeconds: 1);
         }
 

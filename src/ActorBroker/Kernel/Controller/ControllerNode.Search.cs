@@ -126,7 +126,8 @@ internal sealed partial class ControllerNode
         search.Member.Tell(ClusterMember.LacksController.Instance);
         if (Now < _warnAt) return;
         _warnAt = Now + WarningInterval;
-        Log.HasNoController(_parts.Log, string.Join(", ", search.PreVote.Silent(search.Voters, Now)));
+        if (search.PreVote.Silent(search.Voters, Now) is [_, ..] silent) Log.HasNoController(_parts.Log, string.Join(", ", silent));
+        else Log.VotersHaveNoController(_parts.Log, string.Join(", ", search.Voters));
     }
 
     private void Answer(Search search, FindController find)

@@ -39,6 +39,11 @@ internal static partial class Log
         "No controller is reachable. Electing one requires a majority of the voters; voters [{Silent}] are not responding")]
     public static partial void HasNoController(ILogger log, string silent);
 
+    [LoggerMessage(4016, LogLevel.Warning,
+        "No controller is reachable, although all voters ({Voters}) are responding. See their logs. If they have lost their journals, or "
+        + "were restored from copies that name other voters, run: actorbroker cluster recover")]
+    public static partial void VotersHaveNoController(ILogger log, string voters);
+
     [LoggerMessage(4012, LogLevel.Warning,
         "The controller for epoch {Epoch} is resigning because it lost contact with a majority of the voters")]
     public static partial void LacksQuorum(ILogger log, Epoch epoch);

@@ -11,6 +11,7 @@ internal sealed class SimulatedLogging(
     private const string ReplicaCategory = "ReplicaActor";
     private const string VoterCategory = "QuorumVoterActor";
     private const string ControllerCategory = "ControllerActor";
+    private const string NodeCategory = "ControllerNode";
     private const string MirrorCategory = "MirrorRunner";
     private const string BackupCategory = "BackupCoordinator";
 
@@ -18,7 +19,8 @@ internal sealed class SimulatedLogging(
     {
         var name = categoryName[(categoryName.LastIndexOf('.') + 1)..];
         return new Entry(
-            node, name, name == ReplicaCategory ? leaders : null, name is VoterCategory or ControllerCategory ? voter : null,
+            node, name, name == ReplicaCategory ? leaders : null,
+            name is VoterCategory or ControllerCategory or NodeCategory ? voter : null,
             name == MirrorCategory ? mirrorErrors : name == BackupCategory ? backupErrors : null);
     }
 

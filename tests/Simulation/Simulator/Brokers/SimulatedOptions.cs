@@ -51,10 +51,10 @@ internal static class SimulatedOptions
     private static BrokerOptions Load(Dictionary<string, string?> keys) =>
         OptionsLoader.Load(Path.Combine(AppContext.BaseDirectory, "cluster.conf"), keys);
 
-    /// <param name="hosts">The hosts of all brokers, in the order of their IDs.</param>
+    /// <param name="hosts">The hosts of the voters, in the order of their IDs. A broker with a higher ID is no voter.</param>
     private static Dictionary<string, string?> KeysOf(int id, string[] hosts, Features features)
     {
-        var host = hosts[id - 1];
+        var host = hosts.ElementAtOrDefault(id - 1) ?? SimulatedBroker.HostOf(id);
         var voters = string.Join(",", hosts.Select((voter, i) => string.Create(CultureInfo.InvariantCulture, $"{i + 1}@{voter}:4053")));
         Dictionary<string, string?> keys = new()
         {

@@ -37,7 +37,7 @@ internal sealed class VoterLog
                 _isOpen = true;
                 _isNew = true;
                 break;
-            case nameof(Controller.Log.NotElected):
+            case nameof(Controller.Log.NotElected) or nameof(Controller.Log.VotersHaveNoController):
                 HasReportedNoQuorum = true;
                 break;
             case nameof(Controller.Log.VoterCounts):
