@@ -126,6 +126,24 @@ public sealed class StorageFaultTests
     }
 
     [Fact]
+    public async Task A_repair_finds_an_intact_copy_behind_more_corrupt_ranges_than_a_replica_reports()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(2, voters: 1, Scrubs);
+        await FillAsync(cluster, 1, 2);
+        await cluster.StopAsync(2);
+        await cluster.StopAsync(1);
+        const int Last = 2 * PartitionHealth.MaxRanges;
+        for (var offset = 0; offset <= Last; offset += 2)
+            foreach (var id in (int[])[1, 2]) Corrupt(cluster, id, offset);
+        Corrupt(cluster, 1, Last + 1);
+        await Task.WhenAll(Enumerable.Range(1, 2).Select(cluster.StartOneAsync));
+
+        await cluster.LogOf(1).UntilAsync("t-0: repaired the segment");
+
+        Assert.Contains(Values[Last + 1], System.Text.Encoding.ASCII.GetString(BytesOf(cluster, 1)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_commands_and_the_log_call_an_unrepairable_offset_a_loss()
     {
         await using var cluster = await BrokerCluster.StartAsync(1, voters: 1, Scrubs);

@@ -27,7 +27,7 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
             {
                 case ErrorCode.None when batches.Length > 0:
                     return new(from, batches, VouchesFor(batches) ? head.HighWatermark : Offset.Zero);
-                case ErrorCode.OffsetOutOfRange when head.LogStartOffset > from:
+                case ErrorCode.OffsetOutOfRange or ErrorCode.KafkaStorageError when head.LogStartOffset > from:
                     from = head.LogStartOffset;
                     break;
                 case ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.OffsetNotAvailable:
@@ -53,7 +53,7 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
     }
 
     /// <summary>Accepted offsets are given up if no replica has them. A storage error does not show that, because it may pass, unless the
-    /// replica's disk has failed. A replica that is corrupt there reports it, and is then not asked for these offsets.</summary>
+    /// replica's disk has failed. A replica that is corrupt there says so, in its report or its response.</summary>
     private bool NeedsDefiniteAnswer(Offset offset) => !partition.Offline.Contains(replica) && partition.Health.Faults.Any(
         fault => fault is { Kind: ReplicaFaultKind.Unrepairable, IsAccepted: true } && fault.From <= offset && offset < fault.To);
 

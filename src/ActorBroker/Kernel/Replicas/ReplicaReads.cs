@@ -44,8 +44,14 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && Diverges(read)) error = ErrorCode.None;
         else if (error == ErrorCode.None && !TryFind(state, read, upTo, out error)) return;
         if (read.Watches && error == ErrorCode.None) Delay(state, read, upTo);
-        read.Answer(error, state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart, upTo);
+        read.Answer(error, state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), StartFor(state, read), upTo);
     }
+
+    /// <summary>A repair that has hit corrupt offsets gets their end as the log start, and continues there.</summary>
+    private Offset StartFor(ReplicaState state, ReadRequest read) =>
+        read is { IsCopy: true, IsDamaged: true } && PartitionLog.Damage.FirstFrom(read.From) is { } corrupt && corrupt.From <= read.From
+            ? corrupt.To
+            : state.LogStart;
 
     /// <summary>Lets the fetch wait for more records.</summary>
     /// <param name="seenUpTo">The offset up to which the fetch could read.</param>
