@@ -242,10 +242,15 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         var rest = _committed.SkipWhile(batch => batch.Header.NextOffset <= header.BaseOffset).TakeWhile(batch => batch.IsGivenUp);
         if (written.Type == ControlRecordType.Abort) return rest.FirstOrDefault() is { } replaced && AbortInDoubt(header) ? replaced : null;
         var marker = rest.FirstOrDefault(batch => batch.Decides is not null && batch.Header.ProducerId == header.ProducerId);
-        if (marker?.Decides != ControlRecordType.Commit) return null;
+        if (marker?.Decides != ControlRecordType.Commit) return RepeatsLostCommit(header) ? rest.FirstOrDefault() : null;
         _rewritten.Add(marker);
         return marker;
     }
+
+    /// <summary>A repair of several ranges can write the same marker into each. The later ones end no transaction.</summary>
+    private bool RepeatsLostCommit(RecordBatchHeader marker) => _committed.FindLast(batch => batch.Header.ProducerId == marker.ProducerId
+        && batch.Header.BaseOffset < marker.BaseOffset && (batch.Decides is not null || !batch.IsGivenUp))
+        is { Decides: ControlRecordType.Commit, IsGivenUp: true };
 
     /// <returns>False if the producer had no open transaction before the offsets that were given up.</returns>
     private bool AbortInDoubt(RecordBatchHeader marker)
