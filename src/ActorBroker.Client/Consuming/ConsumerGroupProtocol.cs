@@ -64,10 +64,10 @@ internal sealed class ConsumerGroupProtocol(
             {
                 if (released.Count > 0) await consumer.ReleaseAsync(released);
                 if (assigned.Count > 0) await consumer.AssignAsync(assigned, topicIds);
-                Wakeup.Set();
                 return leaving;
             },
             CancellationToken.None);
+        _ = _reconciling.ContinueWith(_ => Wakeup.Set(), TaskScheduler.Default);
     }
 
     public override bool IsRemoval(ErrorCode error) => error is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch;

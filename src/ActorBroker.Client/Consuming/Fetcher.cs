@@ -78,12 +78,19 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
             }
         // A partition without a leader waits for new metadata, because its lookup would end at once without a position.
         if (_lookingUp.IsCompleted && partitions.WithoutPosition().FindAll(HasLeader) is { Count: > 0 } unknown)
-            _lookingUp = LookUpAsync(unknown, stop);
+            _lookingUp = WakeAfter(LookUpAsync(unknown, stop));
         if (!_refreshing.IsCompleted) return;
         if (!isStale) _refreshPause = client.Options.RetryBackoff;
         if (!isStale && !_isOutdated && _time.GetElapsedTime(_refreshedAt) < client.Options.MaxMetadataAge) return;
         _isOutdated = false;
-        _refreshing = RefreshAsync(stop);
+        _refreshing = WakeAfter(RefreshAsync(stop));
+    }
+
+    /// <summary>A task can't wake the loop itself, because the loop may find it unfinished and wait again.</summary>
+    private Task WakeAfter(Task task)
+    {
+        task.ContinueWith(_ => partitions.FetchIsDue.Set(), TaskScheduler.Default);
+        return task;
     }
 
     private bool HasLeader(AssignedPartition partition) => !client.Metadata.LeaderOf(partition.Id).IsNone;
@@ -159,7 +166,6 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
                 Log.LookupFailed(_log, e.Message); // The retry needs no backoff, because this attempt lasted for default.api.timeout.ms.
             }
         });
-        partitions.FetchIsDue.Set();
     }
 
     private async Task RefreshAsync(CancellationToken stop)
@@ -182,7 +188,6 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
             _refreshPause = Retry.NextBackoff(client.Options, _refreshPause);
         });
         _refreshedAt = _time.GetTimestamp();
-        partitions.FetchIsDue.Set();
     }
 
     /// <summary>A leader responds to the old id with a retriable error, so only the metadata show that the id is gone for good.</summary>
