@@ -151,20 +151,21 @@ public sealed class StorageFaultTests
         Corrupt(cluster, 1, offset: 7);
         await UntilUnrepairableAsync(cluster, 1);
 
-        var status = await RunAsync("cluster status");
-        var consumed = await RunAsync("consume t --from-beginning --timeout-ms 3000");
+        var (_, status) = await RunAsync("cluster status");
+        var (exit, consumed) = await RunAsync("consume t --from-beginning --timeout-ms 3000");
         await RunAsync("log accept-loss t --execute");
         await cluster.UntilAsync(image => PartitionIn(image).Health.IsHealthy);
 
         Assert.Multiple(
             () => Assert.Contains("With unresolved data loss: 1", status.Out, StringComparison.Ordinal),
             () => Assert.Equal(Values[..7], consumed.Lines),
+            () => Assert.Equal(1, exit),
             () => Assert.Single(consumed.Error.Split('\n'), line => line.Contains("can't read t-0 at offset 7", StringComparison.Ordinal)),
             () => Assert.False(cluster.LogOf(1).Has("repaired the segment")));
         await cluster.LogOf(1).UntilAsync("t-0: applied an accepted loss");
 
-        async Task<TestIo> RunAsync(string command) =>
-            (await TestIo.RunAsync("", [.. TestIo.Split(command), "-b", cluster[1].BootstrapServers])).Io;
+        Task<(int Exit, TestIo Io)> RunAsync(string command) =>
+            TestIo.RunAsync("", [.. TestIo.Split(command), "-b", cluster[1].BootstrapServers]);
     }
 
     [Fact]

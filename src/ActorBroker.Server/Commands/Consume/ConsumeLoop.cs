@@ -28,6 +28,7 @@ internal sealed class ConsumeLoop(
     private readonly Dictionary<TopicPartition, Offset> _warnedAt = [];
 
     /// <returns>The number of printed records.</returns>
+    /// <exception cref="KafkaException"><c>--timeout-ms</c> has passed while a broker can't read the next records.</exception>
     public async Task<long> ReadAsync(CancellationToken cancellation)
     {
         await using var consumer = new RecordConsumer(client, request.Options);
@@ -35,7 +36,7 @@ internal sealed class ConsumeLoop(
         var history = new KeyHistory(client, request, starts);
         if (request.Subscribes) consumer.Subscribe(new Subscription(request.Topics, request.Include));
         var isAssigned = request.Subscribes;
-        return await RunAsync(
+        var count = await RunAsync(
             async (left, print) =>
             {
                 if (await history.NextAsync(cancellation) is { } stored)
@@ -53,6 +54,9 @@ internal sealed class ConsumeLoop(
             },
             lag: () => consumer.Lags() is { Count: > 0 } lags ? lags.Sum(partition => partition.Lag) : null,
             cancellation);
+        var hasTimedOut = count < request.MaxMessages && !cancellation.IsCancellationRequested;
+        if (!hasTimedOut || Unreadable(consumer).Keys.ToList() is not [var first, ..]) return count;
+        throw new KafkaException(ErrorCode.KafkaStorageError, $"The output is incomplete, because the rest of {first} is unreadable.");
     }
 
     /// <summary>Reads as a member of a share group, and gives each printed record the same answer.</summary>
@@ -85,9 +89,13 @@ internal sealed class ConsumeLoop(
             cancellation);
     }
 
+    /// <summary>Returns the partitions that wait at a storage error. One that has since been read to its end does not.</summary>
+    private static Dictionary<TopicPartition, Offset> Unreadable(RecordConsumer consumer) =>
+        consumer.Partitions.Offsets(p => p.StorageErrorAt == p.Next && p.Lag is not 0 ? p.Next : Offset.None);
+
     private void WarnOfStorageErrors(RecordConsumer consumer)
     {
-        foreach (var (partition, offset) in consumer.Partitions.Offsets(p => p.StorageErrorAt == p.Next ? p.Next : Offset.None))
+        foreach (var (partition, offset) in Unreadable(consumer))
         {
             if (_warnedAt.GetValueOrDefault(partition, Offset.None) == offset) continue;
             _warnedAt[partition] = offset;
