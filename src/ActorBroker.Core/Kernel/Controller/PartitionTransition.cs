@@ -75,7 +75,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         var isNewEpoch = edit.NewLeaderEpoch || leader != before.Leader || before.Replicas.Except(replicas).Any();
         var epoch = isNewEpoch ? before.LeaderEpoch.Next() : before.LeaderEpoch;
         var lacksDiverged = !leader.IsNone && leader != before.Leader
-            && health.Faults.Any(fault => fault is { Kind: ReplicaFaultKind.Diverged, IsAccepted: false } && fault.Replica != leader);
+            && health.Faults.Any(fault => fault.Replica != leader && health.KeepsLostRecords(fault.Replica));
         var after = new PartitionImage(before.Index, replicas, isr, leader, epoch, before.PartitionEpoch + 1)
         {
             Elr = elr,
