@@ -118,6 +118,7 @@ internal static class ControllerStart
             {
                 Known = cluster.IsClustered ? parts.Voters : null,
                 OpenFailed = IsOnlyVoter(parts) ? parts.StartFailed.Set : null,
+                HasOtherNodes = cluster.Voters.Any(voter => voter.Id != id) || cluster.BootstrapServers.Length > 0,
                 ScrubInterval = TimeSpan.FromMilliseconds(
                     Math.Clamp(BrokerConfigs.LogScrubIntervalMs.Of(parts.Options.Settings), MinJournalScrubMs, int.MaxValue)),
             }),

@@ -305,6 +305,7 @@ internal sealed partial class ClusterRun : IDisposable
 
     private void Run(TimeSpan time)
     {
+        foreach (var broker in Brokers) JudgeFailedStart(broker); // The world also runs while a fault waits for a broker to stop.
         for (var end = World.Now + time; World.Now < end && Violation() is null;)
         {
             World.RunFor(Look < end - World.Now ? Look : end - World.Now);
@@ -345,7 +346,7 @@ internal sealed partial class ClusterRun : IDisposable
     {
         foreach (var broker in Brokers)
         {
-            if (broker is { EndedByItself: > 0, StartFailed: not null }) JudgeFailedStart(broker);
+            JudgeFailedStart(broker);
             if (broker.IsRunning || broker == _broken) continue;
             if (!_startAt.TryGetValue(broker, out var at)) _startAt[broker] = at = World.Now + TimeSpan.FromSeconds(1);
             if (World.Now < at) continue;
@@ -360,6 +361,7 @@ internal sealed partial class ClusterRun : IDisposable
     /// directory.</summary>
     private void JudgeFailedStart(SimulatedBroker broker)
     {
+        if (broker is not { EndedByItself: > 0, StartFailed: not null }) return;
         var anonymous = _oracle.AnonymousDirectoryOf(broker);
         if (anonymous is not null) _storage.ReplaceDisk(broker, anonymous);
         if (anonymous is not null || _oracle.Journal.MayStop) broker.EndedByItself = 0;

@@ -18,8 +18,6 @@ internal sealed class ScriptedPartition : IDisposable
     private static readonly TopicPartition Partition = new("scripted", 0);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
-    private int _clients;
-
     /// <param name="segmentBytes">A batch has about 300 bytes.</param>
     public ScriptedPartition(int segmentBytes)
     {
@@ -29,7 +27,7 @@ internal sealed class ScriptedPartition : IDisposable
         Until(() => Brokers.All(broker => broker.IsServing && Brokers.All(other => broker.Metadata.IsActive(other.Id))));
         var topic = Features.None.NewTopic(
             Partition.Topic, partitions: 1, replicas: 3, seed: 1, [("segment.bytes", FormattableString.Invariant($"{segmentBytes}"))]);
-        var created = Ask(Brokers[0], link => link.AskAsync(new CreateTopicsRequest([topic], TimeoutMs), 5, Limit));
+        var created = World.Ask(Brokers[0], link => link.AskAsync(new CreateTopicsRequest([topic], TimeoutMs), 5, Limit));
         Assert.Equal(ErrorCode.None, created.Topics[0].ErrorCode);
         Until(() => Brokers.All(broker => broker.Serves(Partition.Topic, Partition.Partition)));
         for (var offset = 0; offset < End; offset += 2) Produce();
@@ -59,7 +57,7 @@ internal sealed class ScriptedPartition : IDisposable
     public ErrorCode DeleteBefore(long offset)
     {
         var request = new DeleteRecordsRequest([new(Partition.Topic, [new(Partition.Partition, new(offset))])], TimeoutMs);
-        return Ask(Leader, link => link.AskAsync(request, 2, Limit)).Topics[0].Partitions[0].ErrorCode;
+        return World.Ask(Leader, link => link.AskAsync(request, 2, Limit)).Topics[0].Partitions[0].ErrorCode;
     }
 
     public void Produce()
@@ -72,7 +70,7 @@ internal sealed class ScriptedPartition : IDisposable
             TimeoutMs = TimeoutMs,
             TopicData = [new(Partition.Topic, default, [new(Partition.Partition, builder.Build())])],
         };
-        Assert.Equal(ErrorCode.None, Ask(Leader, link => link.AskAsync(request, 12, Limit)).Responses[0].PartitionResponses[0].ErrorCode);
+        Assert.Equal(ErrorCode.None, World.Ask(Leader, link => link.AskAsync(request, 12, Limit)).Responses[0].PartitionResponses[0].ErrorCode);
     }
 
     public void Until(Func<bool> condition)
@@ -84,19 +82,5 @@ internal sealed class ScriptedPartition : IDisposable
     {
         World.Dispose();
         foreach (var broker in Brokers) broker.Dispose();
-    }
-
-    private T Ask<T>(SimulatedBroker broker, Func<Link, Task<T>> ask)
-    {
-        Task<T>? response = null;
-        World.StartProcess(FormattableString.Invariant($"client{_clients++}"), node => response = AskAsync(new(node, [broker.Host])));
-        Assert.True(World.RunUntil(() => response is { IsCompleted: true }, Limit));
-        return response!.GetAwaiter().GetResult();
-
-        async Task<T> AskAsync(ClusterClient client)
-        {
-            using var link = await client.ConnectAnyAsync();
-            return await ask(link);
-        }
     }
 }

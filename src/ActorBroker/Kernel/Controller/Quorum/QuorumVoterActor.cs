@@ -19,6 +19,10 @@ internal sealed record VoterParts(
     /// its journal.</summary>
     public Action<Exception>? OpenFailed { get; init; }
 
+    /// <summary>True if the configuration names other nodes. A sole voter then waits for a repair of damaged entries instead of failing,
+    /// because these may have added another voter.</summary>
+    public bool HasOtherNodes { get; init; }
+
     /// <summary>Receives the voters of the log. It is null if the broker has no cluster.</summary>
     public KnownVoters? Known { get; init; }
 
@@ -237,7 +241,7 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
         var voter = stored is null
             ? new QuorumVoter(_parts.Self, _parts.NewDisk(), _parts.Limits) { HadCorruptJournal = hadCorruptJournal }
             : new QuorumVoter(_parts.Self, stored, _parts.NewDisk, _parts.Limits) { HadCorruptJournal = hadCorruptJournal };
-        if (_parts.OpenFailed is not null && (voter.Damage?.ToString() ?? voter.Forgotten) is { } damage)
+        if (_parts.OpenFailed is not null && ((_parts.HasOtherNodes ? null : voter.Damage?.ToString()) ?? voter.Forgotten) is { } damage)
             throw new InvalidDataException(
                 $"The controller journal in {_parts.Folder} has no other copy, and {damage}. Restore the data directories from a backup, "
                 + "or see what would be lost by running: actorbroker cluster recover");
