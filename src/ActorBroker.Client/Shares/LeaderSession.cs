@@ -26,6 +26,9 @@ internal sealed class LeaderSession(KafkaClient client, BrokerId leader, Consume
     /// <summary>The last fetch has failed, so the next one waits for new metadata.</summary>
     public bool HasFailed { get; set; }
 
+    /// <summary>The partitions that had KAFKA_STORAGE_ERROR in the last response.</summary>
+    public List<TopicPartition> Unreadable { get; set; } = [];
+
     public async Task<ShareFetchResponse> FetchAsync(HashSet<TopicIdPartition> partitions, int maxRecords, CancellationToken cancellation)
     {
         var epoch = TakeEpoch();

@@ -52,6 +52,10 @@ internal sealed class ShareReader : IAsyncDisposable
     /// <summary>The records that the member has acquired and not settled.</summary>
     public IEnumerable<AcquiredRange> Held => _sessions.Values.SelectMany(session => session.Held.Values);
 
+    /// <summary>The partitions whose leaders can't read their next records.</summary>
+    public IEnumerable<TopicPartition> Unreadable => _sessions.Values.SelectMany(session => session.Unreadable.Where(partition =>
+        _client.Metadata.LeaderOf(partition) == session.Leader));
+
     /// <summary>False if the member has lost the record's lock or may have lost it, for example with its connection.</summary>
     public bool HoldsLock(AcquiredRange range) => !range.HasRenewalFailed
         && _sessions.Values.Any(session => session.Held.GetValueOrDefault((range.Partition, range.First)) == range);
@@ -198,6 +202,7 @@ internal sealed class ShareReader : IAsyncDisposable
                         ranges.AddRange(AcquiredRange.Of(
                             topic.TopicId, name, answer, _options.MaxDecompressedBytes, ref roomBytes,
                             e => Log.Unreadable(_log, _options.GroupId!, e.Message)));
+            NoteStorageErrors(session, response);
             foreach (var answer in response.Responses.SelectMany(topic => topic.Partitions))
                 KafkaException.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
             if (!_isStale) _pause = TimeSpan.Zero;
@@ -209,6 +214,20 @@ internal sealed class ShareReader : IAsyncDisposable
             _isStale = session.HasFailed = true;
         }
         return ranges;
+    }
+
+    private void NoteStorageErrors(LeaderSession session, ShareFetchResponse response)
+    {
+        var before = session.Unreadable;
+        session.Unreadable = [];
+        foreach (var topic in response.Responses)
+            foreach (var answer in topic.Partitions)
+            {
+                if (answer.ErrorCode != ErrorCode.KafkaStorageError || _client.Metadata.NameOf(topic.TopicId) is not { } name) continue;
+                var partition = new TopicPartition(name, answer.PartitionIndex);
+                session.Unreadable.Add(partition);
+                if (!before.Contains(partition)) Log.StorageError(_log, partition);
+            }
     }
 
     private BrokerId LeaderOf(TopicIdPartition partition) =>

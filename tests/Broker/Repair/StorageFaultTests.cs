@@ -146,20 +146,22 @@ public sealed class StorageFaultTests
     [Fact]
     public async Task The_commands_and_the_log_call_an_unrepairable_offset_a_loss()
     {
-        await using var cluster = await BrokerCluster.StartAsync(1, voters: 1, Scrubs);
+        await using var cluster = await BrokerCluster.StartAsync(1, voters: 1, Scrubs, ("group.share.auto.offset.reset", "earliest"));
         await FillAsync(cluster, 1);
         Corrupt(cluster, 1, offset: 7);
         await UntilUnrepairableAsync(cluster, 1);
 
         var (_, status) = await RunAsync("cluster status");
         var (exit, consumed) = await RunAsync("consume t --from-beginning --timeout-ms 3000");
+        var (shareExit, shared) = await RunAsync("consume t --share-group g --timeout-ms 3000");
         await RunAsync("log accept-loss t --execute");
         await cluster.UntilAsync(image => PartitionIn(image).Health.IsHealthy);
 
         Assert.Multiple(
             () => Assert.Contains("With unresolved data loss: 1", status.Out, StringComparison.Ordinal),
             () => Assert.Equal(Values[..7], consumed.Lines),
-            () => Assert.Equal(1, exit),
+            () => Assert.Equal(Values[..7], shared.Lines),
+            () => Assert.Equal((1, 1), (exit, shareExit)),
             () => Assert.Single(consumed.Error.Split('\n'), line => line.Contains("can't read t-0 at offset 7", StringComparison.Ordinal)),
             () => Assert.False(cluster.LogOf(1).Has("repaired the segment")));
         await cluster.LogOf(1).UntilAsync("t-0: applied an accepted loss");

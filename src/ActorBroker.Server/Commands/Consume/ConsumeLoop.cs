@@ -24,9 +24,6 @@ internal sealed class ConsumeLoop(
     /// <summary>The time of <c>--timeout-ms</c> starts with the first answer to a fetch, or at the latest after this time.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>The offset of the last warning about a storage error, for each partition.</summary>
-    private readonly Dictionary<TopicPartition, Offset> _warnedAt = [];
-
     /// <returns>The number of printed records.</returns>
     /// <exception cref="KafkaException"><c>--timeout-ms</c> has passed while a broker can't read the next records.</exception>
     public async Task<long> ReadAsync(CancellationToken cancellation)
@@ -36,7 +33,7 @@ internal sealed class ConsumeLoop(
         var history = new KeyHistory(client, request, starts);
         if (request.Subscribes) consumer.Subscribe(new Subscription(request.Topics, request.Include));
         var isAssigned = request.Subscribes;
-        var count = await RunAsync(
+        return await RunAsync(
             async (left, print) =>
             {
                 if (await history.NextAsync(cancellation) is { } stored)
@@ -49,14 +46,12 @@ internal sealed class ConsumeLoop(
                 var records = await consumer.PollAsync(PollTime, cancellation, (int)Math.Min(left, MaxUnwritten));
                 await print(records);
                 consumer.FinishRead();
-                if (records.Count == 0) WarnOfStorageErrors(consumer);
                 return records.Count > 0;
             },
             lag: () => consumer.Lags() is { Count: > 0 } lags ? lags.Sum(partition => partition.Lag) : null,
+            unreadable: () => consumer.Partitions.Offsets(p => p.StorageErrorAt == p.Next && p.Lag is not 0 ? p.Next : Offset.None)
+                .Select(each => $"{each.Key} at offset {each.Value}"),
             cancellation);
-        var hasTimedOut = count < request.MaxMessages && !cancellation.IsCancellationRequested;
-        if (!hasTimedOut || Unreadable(consumer).Keys.ToList() is not [var first, ..]) return count;
-        throw new KafkaException(ErrorCode.KafkaStorageError, $"The output is incomplete, because the rest of {first} is unreadable.");
     }
 
     /// <summary>Reads as a member of a share group, and gives each printed record the same answer.</summary>
@@ -86,28 +81,17 @@ internal sealed class ConsumeLoop(
                 return true;
             },
             lag: () => reader.HasFetched ? 0 : null,
+            unreadable: () => reader.Unreadable.Select(partition => $"the next records of {partition}"),
             cancellation);
-    }
-
-    /// <summary>Returns the partitions that wait at a storage error. One that has since been read to its end does not.</summary>
-    private static Dictionary<TopicPartition, Offset> Unreadable(RecordConsumer consumer) =>
-        consumer.Partitions.Offsets(p => p.StorageErrorAt == p.Next && p.Lag is not 0 ? p.Next : Offset.None);
-
-    private void WarnOfStorageErrors(RecordConsumer consumer)
-    {
-        foreach (var (partition, offset) in Unreadable(consumer))
-        {
-            if (_warnedAt.GetValueOrDefault(partition, Offset.None) == offset) continue;
-            _warnedAt[partition] = offset;
-            io.Warn($"The broker can't read {partition} at offset {offset}. Retrying. For the cause, run: actorbroker cluster status");
-        }
     }
 
     /// <param name="poll">Gets the number of records that may still be printed, and the function that prints. Returns whether records
     /// arrived.</param>
     /// <param name="lag">Returns the number of known records that have not arrived, or null before the first answer to a fetch.</param>
+    /// <param name="unreadable">Names the places at which the consumer waits after a storage error.</param>
     private async Task<long> RunAsync(
-        Func<long, Func<IReadOnlyList<ConsumedRecord>, Task>, Task<bool>> poll, Func<long?> lag, CancellationToken cancellation)
+        Func<long, Func<IReadOnlyList<ConsumedRecord>, Task>, Task<bool>> poll, Func<long?> lag, Func<IEnumerable<string>> unreadable,
+        CancellationToken cancellation)
     {
         using var progress = new ProgressLine(io, "records", isShown: !io.OutIsTerminal);
         progress.Done = () => lag() is > 0 and var rest
@@ -116,6 +100,7 @@ internal sealed class ConsumeLoop(
         var started = io.Time.GetTimestamp();
         var idleSince = (long?)null;
         var hasWarned = false;
+        string[] blocked = [];
         try
         {
             while (progress.Count < request.MaxMessages && !cancellation.IsCancellationRequested)
@@ -123,9 +108,7 @@ internal sealed class ConsumeLoop(
                 if (client.Outage is { } outage && !hasWarned) io.Warn($"{outage.Message} Retrying.");
                 hasWarned = client.Outage is not null;
                 if (await poll(request.MaxMessages - progress.Count, PrintAsync)) idleSince = io.Time.GetTimestamp();
-                else if (idleSince is null)
-                    idleSince = lag() is not null || io.Time.GetElapsedTime(started) > StartTime ? io.Time.GetTimestamp() : null;
-                else if (io.Time.GetElapsedTime(idleSince.Value).TotalMilliseconds >= request.TimeoutMs) break;
+                else if (HasTimedOut()) break;
             }
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
@@ -133,6 +116,23 @@ internal sealed class ConsumeLoop(
             // Ctrl+C is the normal end of a consumer without a limit.
         }
         return progress.Count;
+
+        bool HasTimedOut()
+        {
+            string[] places = [.. unreadable()];
+            foreach (var place in places.Except(blocked))
+                io.Warn($"The broker can't read {place}. Retrying. For the cause, run: actorbroker cluster status");
+            blocked = places;
+            if (idleSince is not { } since)
+            {
+                if (lag() is not null || io.Time.GetElapsedTime(started) > StartTime) idleSince = io.Time.GetTimestamp();
+                return false;
+            }
+            var isOver = io.Time.GetElapsedTime(since).TotalMilliseconds >= request.TimeoutMs;
+            return isOver && blocked is [var first, ..]
+                ? throw new KafkaException(ErrorCode.KafkaStorageError, $"The output is incomplete: the broker could not read {first}.")
+                : isOver;
+        }
 
         async Task PrintAsync(IReadOnlyList<ConsumedRecord> records)
         {
