@@ -36,10 +36,11 @@ internal static class OffsetQueries
     /// <returns>The answer for each partition, which may be an error.</returns>
     public static async Task<IEnumerable<(TopicPartition Id, ListOffsetsResponse.Partition Answer)>> AtLeaderAsync(
         KafkaClient client, BrokerId leader, IEnumerable<KeyValuePair<TopicPartition, long>> wanted, CancellationToken cancellation,
-        IsolationLevel isolation = IsolationLevel.ReadUncommitted)
+        IsolationLevel isolation = IsolationLevel.ReadUncommitted, bool needsConfirmedLeader = false)
     {
         var request = new ListOffsetsRequest
         {
+            NeedsConfirmedLeader = needsConfirmedLeader,
             IsolationLevel = isolation,
             TimeoutMs = (int)client.Options.RequestTimeout.TotalMilliseconds,
             Topics = [.. wanted.GroupBy(w => w.Key.Topic).Select(topic => new ListOffsetsRequest.Topic(

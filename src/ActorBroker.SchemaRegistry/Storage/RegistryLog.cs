@@ -46,8 +46,8 @@ internal sealed class RegistryLog(KafkaClient client, RegistryTopic topic, Broke
         var snapshot = id == from.Topic ? from : Restart(from, id, Offset.Zero);
 
         // Unlike Fetch, ListOffsets fails until a new leader's high watermark includes everything that its predecessor acknowledged.
-        var ends = await OffsetQueries.AtLeaderAsync(client, leader, [new(_partition, OffsetQueries.Latest)], cancellation)
-            .ConfigureAwait(false);
+        var ends = await OffsetQueries.AtLeaderAsync(
+            client, leader, [new(_partition, OffsetQueries.Latest)], cancellation, needsConfirmedLeader: true).ConfigureAwait(false);
         var end = ends.Single().Answer;
         KafkaException.ThrowIfError(end.ErrorCode);
         var connection = await client.BrokerAsync(leader, Purpose.General, cancellation).ConfigureAwait(false);

@@ -33,6 +33,10 @@ internal sealed partial record ListOffsetsRequest
 
     [Versions("10+")] public int TimeoutMs { get; init; }
 
+    /// <summary>An extension of ActorBroker. A leader that the controller may have replaced returns NOT_LEADER_OR_FOLLOWER, so the latest
+    /// offset includes every acknowledged record. Without it, such a leader answers until its lease ends.</summary>
+    [Tag(10_000)] public bool NeedsConfirmedLeader { get; init; }
+
     public readonly record struct Topic(string Name, Partition[] Partitions);
 
     /// <param name="Timestamp">Milliseconds since 1970, or one of the negative constants of the request.</param>

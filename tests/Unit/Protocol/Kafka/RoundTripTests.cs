@@ -62,6 +62,7 @@ public class RoundTripTests
         ShareFetchRequest fetch => fetch.StartsAtOldest,
         ProduceRequest produce => produce.AsOwner,
         MetadataRequest metadata => metadata.IncludeKinds,
+        ListOffsetsRequest list => list.NeedsConfirmedLeader,
         DeleteRecordsRequest delete => delete.AsOwner,
         CreatePartitionsRequest create => create.AsOwner,
         DescribeAclsRequest describe => describe.IncludeSubjects,

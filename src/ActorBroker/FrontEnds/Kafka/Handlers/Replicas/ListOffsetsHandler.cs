@@ -47,6 +47,7 @@ internal sealed class ListOffsetsHandler(LocalReplicas replicas) : ApiHandler<Li
         };
         var found = await replicas.AskAsync(topic, requested.Index, question, Replica.OffsetFound.Refused, request.TimeoutMs)
             .ConfigureAwait(false);
+        if (request.NeedsConfirmedLeader && !replicas.Lease.IsConfirmed) found = Replica.OffsetFound.Refused(ErrorCode.NotLeaderOrFollower);
         var error = found.Error is ErrorCode.OffsetNotAvailable && version < FirstVersionWithOffsetNotAvailable
             ? ErrorCode.LeaderNotAvailable
             : found.Error;
