@@ -78,17 +78,27 @@ internal static class LogCompacting
         /// <summary>Replaces closed segments with others whose files are durable, by one edit of the manifest.</summary>
         /// <param name="cleanedUpTo">The new end of the compacted part, or null. Other replicas remove tombstones below it, so it takes
         /// effect together with the segment.</param>
-        internal void Swap(int first, int count, LogSegment[] by, Offset? cleanedUpTo, long nowMs) =>
-            log.Guarded("Replacing segments of", isAtomic: true, change: () =>
+        internal void Swap(int first, int count, LogSegment[] by, Offset? cleanedUpTo, long nowMs)
+        {
+            try
             {
-                var old = log.Segments;
-                Invariant.Holds(first + count < old.Count);
-                var segments = old.Replace(first, count, by);
-                log.Manifest.Commit(segments, log.NextOffset, cleanedUpTo);
-                log.Local.Publish(segments);
-                if (cleanedUpTo is { } end) log.Compaction.CleanedUpTo = end;
-                log.Deleted.AddAll(old.All.Slice(first, count), nowMs, log.Config.FileDeleteDelayMs);
-                log.Transactions.Snapshots.DeleteStrays(segments.All);
-            });
+                log.Guarded("Replacing segments of", isAtomic: true, change: () =>
+                {
+                    var old = log.Segments;
+                    Invariant.Holds(first + count < old.Count);
+                    var segments = old.Replace(first, count, by);
+                    log.Manifest.Commit(segments, log.NextOffset, cleanedUpTo);
+                    log.Local.Publish(segments);
+                    if (cleanedUpTo is { } end) log.Compaction.CleanedUpTo = end;
+                    log.Deleted.AddAll(old.All.Slice(first, count), nowMs, log.Config.FileDeleteDelayMs);
+                    log.Transactions.Snapshots.DeleteStrays(segments.All);
+                });
+            }
+            catch // Their files stay, because the manifest may list them, but closing the log would miss them.
+            {
+                foreach (var segment in by.Except(log.Segments.All)) segment.Dispose();
+                throw;
+            }
+        }
     }
 }

@@ -249,13 +249,6 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
         foreach (var file in Records) file.CloseIfIdle();
     }
 
-    /// <summary>Closes the files that have no user. They are opened again when they are needed.</summary>
-    public void ReleaseFiles()
-    {
-        LogFile.TryClose();
-        foreach (var file in Records) file.TryClose();
-    }
-
     /// <summary>From now on, each file is open only while it has a reader.</summary>
     public void CloseFiles()
     {

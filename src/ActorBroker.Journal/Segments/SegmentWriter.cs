@@ -67,7 +67,6 @@ internal sealed class SegmentWriter(PartitionLog log, Offset baseOffset, int tru
         };
         Segment.FlushIn(flush, isClosed: true);
         flush.Run();
-        Segment.ReleaseFiles(); // If installing the segment fails, nobody would close them.
     }
 
     public void Dispose() => _output.Dispose();

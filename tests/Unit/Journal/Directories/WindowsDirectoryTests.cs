@@ -1,7 +1,9 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
+using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -37,6 +39,36 @@ public sealed class WindowsDirectoryTests
         var kept = Assert.Single(reopened.Found);
         Assert.Equal(deletesTwin ? Orders : Twin, kept.Partition);
         Assert.Equal(deletesTwin ? 3 : 5, Log(reopened, kept.Partition, kept.TopicId).LogEndOffset.Value);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_compacted_segment_that_could_not_be_installed_does_not_keep_its_partition_from_being_deleted(bool hasKeyIndex)
+    {
+        using var directory = Open();
+        var config = new LogConfig { SegmentBytes = 100, CleanupCompact = true, HasKeyIndex = hasKeyIndex };
+        var log = directory.OpenLog(Orders, Id, config, TestBatch.Time);
+        log.AppendMany(3);
+        log.Commit();
+        using (var compaction = new LogCompaction(log, log.FindDirty(TestBatch.Time)!.Value, maxKeyBytes: 1000, TestBatch.Time))
+        {
+            var compacted = compaction.Continue()!.Value.Compacted;
+            while (compacted is null || compacted.Segment.SizeBytes == 0)
+            {
+                if (compacted is not null) Assert.True(log.Replace(compacted, TestBatch.Time));
+                compacted = compaction.Continue()!.Value.Compacted;
+            }
+            foreach (var copy in (string[])["manifest.1", "manifest.2"]) _files.Hold(Path.Combine(log.Directory, copy));
+            Assert.Throws<LogStorageException>(() => log.Replace(compacted, TestBatch.Time));
+        }
+        _files.ReleaseAll();
+        log.Close(clean: false);
+
+        directory.Delete(Orders, Id);
+        directory.RemoveDeleted();
+
+        Assert.Empty(Subdirectories());
     }
 
     [Theory]
