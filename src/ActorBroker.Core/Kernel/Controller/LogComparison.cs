@@ -60,14 +60,14 @@ internal sealed class LogComparison(PartitionImage partition)
     public DataLoss? LossWith(BrokerId leader)
     {
         if (_health.PositionOf(leader) is not { } elected) return null;
-        // Flushed records need not have been committed, so they count only if no replica vouches for the end of the log.
         var isVouchedFor = partition.LastKnownElr.Any(IsTrusted);
+        var isEndKnown = isVouchedFor || partition.LastKnownElr.IsEmpty || partition.LastKnownElr.Any(KnowsItsEnd);
+        if (!isEndKnown) return new(DataLossCause.AllReplicasIncomplete, elected.End, Offset.None);
+        // Flushed records need not have been committed, so they count only if no replica vouches for the end of the log.
         var evidence = isVouchedFor ? ReplicaFaultKind.UnflushedLost : ReplicaFaultKind.AnyIncomplete;
         var faults = _health.Faults.RemoveAll(fault => (fault.Kind & evidence) == 0);
         var end = faults.Aggregate(Offset.None, (highest, fault) => Offset.Max(highest, fault.To));
-        if (end > elected.End) return new(DataLossCause.AllReplicasIncomplete, elected.End, end);
-        var isEndKnown = isVouchedFor || partition.LastKnownElr.IsEmpty || partition.LastKnownElr.Any(KnowsItsEnd);
-        return isEndKnown ? null : new(DataLossCause.AllReplicasIncomplete, elected.End, Offset.None);
+        return end > elected.End ? new(DataLossCause.AllReplicasIncomplete, elected.End, end) : null;
     }
 
     private bool IsTrusted(BrokerId replica) =>

@@ -265,6 +265,21 @@ public sealed class LogComparisonTests
     }
 
     [Fact]
+    public void The_lost_tail_of_a_replica_that_was_behind_does_not_tell_where_a_loss_ends()
+    {
+        CrashAll();
+        foreach (var id in new[] { 0, 1 })
+        {
+            _cluster.ReportFault(id, "t", ReplicaFaultKind.DiskReplaced, from: 0);
+            _cluster.ReportPosition(id, "t", end: 0, highWatermark: 0);
+        }
+        _cluster.ReportFault(2, "t", ReplicaFaultKind.Truncated, from: 17, to: 29);
+        _cluster.ReportPosition(2, "t", end: 17, highWatermark: 17, (0, 0));
+
+        Assert.Equal(new DataLoss(DataLossCause.AllReplicasIncomplete, new(17), Offset.None), Assert.Single(Partition.Health.Losses));
+    }
+
+    [Fact]
     public void A_second_lost_tail_does_not_hide_the_first()
     {
         CrashAll();
