@@ -8,7 +8,7 @@ internal enum TailMatch
     Same,
     Different,
 
-    /// <summary>Compaction or retention has removed the evidence.</summary>
+    /// <summary>Compaction, retention or an accepted loss has removed the evidence.</summary>
     Unknown,
 }
 
@@ -21,6 +21,7 @@ internal static class LogTails
     /// source's log.</param>
     public static TailMatch Compare(in RecordBatchHeader last, in RecordBatchHeader source, bool isCompacted)
     {
+        if (ReplacesLoss(last) || ReplacesLoss(source)) return TailMatch.Unknown;
         var hasSameOffsets = last.BaseOffset == source.BaseOffset && last.LastOffsetDelta == source.LastOffsetDelta;
         if (last.RecordCount == 0 || source.RecordCount == 0)
             return hasSameOffsets && last.ResetsProducers && source.ResetsProducers ? TailMatch.Same
@@ -35,4 +36,7 @@ internal static class LogTails
     /// <summary>Returns whether compaction has changed the batch.</summary>
     public static bool IsRewritten(in RecordBatchHeader batch) =>
         batch.RecordCount <= batch.LastOffsetDelta || batch.Attributes.HasDeleteHorizon;
+
+    /// <summary>A marker that a replica has written in place of lost offsets has no timestamp.</summary>
+    private static bool ReplacesLoss(in RecordBatchHeader batch) => batch is { Attributes.IsControl: true, MaxTimestampMs: -1 };
 }

@@ -1,6 +1,8 @@
 using ActorBroker.Core.Mirroring;
 using ActorBroker.Journal;
+using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using FsCheck;
@@ -113,6 +115,16 @@ public class CopiedBatchesTests
             Assert.True(comparison.IsDone);
             return comparison.Difference;
         }
+    }
+
+    [Fact]
+    public void A_marker_that_replaces_an_accepted_loss_says_nothing_about_the_other_cluster()
+    {
+        var original = HeaderOf(BatchAt(5, 1));
+        var marker = HeaderOf(EmptyBatches.Marker(ControlRecordType.Abort, producerId: 7, producerEpoch: 0, new(5), LeaderEpochs.Empty));
+
+        Assert.Equal(TailMatch.Unknown, LogTails.Compare(marker, original, isCompacted: false));
+        Assert.Equal(TailMatch.Unknown, LogTails.Compare(original, marker, isCompacted: false));
     }
 
     [Fact]
