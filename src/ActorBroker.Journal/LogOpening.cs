@@ -68,6 +68,12 @@ internal static class LogOpening
             segment.DropSurplusAborts(recovered.Folder.BytesOf(segment.Id, SegmentName.Aborts));
             if (segment.HasFiles) log.UnlessDiskIsFull(segment.WriteOut);
         }
+        // A process that was killed may have left these files in the page cache.
+        foreach (var segment in log.Segments.All.Skip(log.Segments.IndexOf(recovered.Known.Flushed + -1)))
+        {
+            if (recovered.Folder.BytesOf(segment.Id, SegmentName.Frames) > 0) segment.Frames.AssumeUnflushed();
+            if (recovered.Folder.BytesOf(segment.Id, SegmentName.Aborts) > 0) segment.Aborts?.Entries.IsUnflushed = true;
+        }
         // A manifest that only the page cache has must not justify removing files.
         if (log.Manifest.IsOutdated && !recovered.IsTorn) log.UnlessDiskIsFull(log.Manifest.Save);
         recovered.Folder.RemoveAllBut(log.Segments.All.Select(segment => segment.Id).ToHashSet(), log.Logger);

@@ -36,7 +36,7 @@ internal sealed class EntryFile(ILogFileSystem files, string path, EnvelopeKind 
     public bool IsWritten => _written == Count;
 
     /// <summary>True if the file has changed since <see cref="FlushIn"/>.</summary>
-    private bool IsUnflushed { get; set; }
+    public bool IsUnflushed { get; set; }
 
     /// <summary>Declares that the file should already have this many entries. Readers find out whether it does.</summary>
     public void Expect(int count)

@@ -184,6 +184,9 @@ internal sealed class FrameFile
         _isLastWritten = true;
     }
 
+    /// <summary>Includes the file in the flush of its closed segment, even if this process writes nothing to it.</summary>
+    public void AssumeUnflushed() => _entries.IsUnflushed = true;
+
     /// <summary>Adds the written frames to a flush, if they are needed. Those of the active segment usually are not: recovery can frame
     /// consecutive batches again, and a second flush would double the cost of each write.</summary>
     public void FlushIn(PendingFlush flush, bool isClosed)

@@ -31,6 +31,10 @@ public sealed class TransactionTests
     [Fact]
     public void Segments_that_recovery_has_dropped_do_not_return() => ReadsOnlyCommitted(1671556428);
 
+    /// <summary>A process is killed after closing a segment, the next one flushes the log, and the power is cut.</summary>
+    [Fact]
+    public void A_flush_includes_the_aborted_transactions_that_an_earlier_process_has_written() => ReadsOnlyCommitted(1637141067);
+
     private static void ReadsOnlyCommitted(int seed)
     {
         var random = new Random(seed);
