@@ -26,15 +26,30 @@ internal abstract partial record ControllerCommand
                     .. Partitions.Select((result, at) => new IndexedHealth(at, result.Now?.Health ?? PartitionHealth.Healthy))
                         .Where(each => !each.Health.IsHealthy),
                 ];
-                init
-                {
-                    if (value.IsDefaultOrEmpty) return;
-                    var results = Partitions.ToBuilder();
-                    foreach (var (at, health) in value)
-                        if (results.ElementAtOrDefault(at) is { Now: { } now } result)
-                            results[at] = result with { Now = now with { Health = health } };
-                    Partitions = results.DrainToImmutable();
-                }
+                init => Partitions = Merged(value, each => each.Index, (now, each) => now with { Health = each.Health });
+            }
+
+            /// <summary>Their <see cref="PartitionImage.LossEpoch"/>, by the same positions.</summary>
+            [Tag(1)]
+            public ImmutableArray<IndexedLossEpoch> LossEpochs
+            {
+                get =>
+                [
+                    .. Partitions.Select((result, at) => new IndexedLossEpoch(at, result.Now?.LossEpoch ?? Epoch.None))
+                        .Where(each => !each.Epoch.IsNone),
+                ];
+                init => Partitions = Merged(value, each => each.Index, (now, each) => now with { LossEpoch = each.Epoch });
+            }
+
+            private ImmutableArray<IsrResult> Merged<T>(
+                ImmutableArray<T> values, Func<T, int> at, Func<PartitionImage, T, PartitionImage> set)
+            {
+                if (values.IsDefaultOrEmpty) return Partitions;
+                var results = Partitions.ToBuilder();
+                foreach (var value in values)
+                    if (results.ElementAtOrDefault(at(value)) is { Now: { } now } result)
+                        results[at(value)] = result with { Now = set(now, value) };
+                return results.DrainToImmutable();
             }
         }
     }

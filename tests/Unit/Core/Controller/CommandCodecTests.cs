@@ -37,7 +37,7 @@ public class CommandCodecTests
             ErrorCode.None,
             [
                 new(topic.Id, 1, ErrorCode.UnknownTopicOrPartition, null),
-                new(topic.Id, 0, ErrorCode.None, topic.Partitions[0] with { Health = stalled }),
+                new(topic.Id, 0, ErrorCode.None, topic.Partitions[0] with { Health = stalled, LossEpoch = new(3) }),
             ]);
         Assert.Equal(Shape.Of(answer), Shape.Of(Again(answer)));
     }
