@@ -50,5 +50,15 @@ internal sealed class RecentWrites(SimulatedWorld world, SimulatedBroker broker)
             if (batch.Copies.Holders.Contains(broker.Id)) batch.Copies.Accidental.Add(broker.Id);
     }
 
+    /// <summary>Stops counting the broker's last copy if it follows a damaged batch. Until the log is flushed or the batch has a frame,
+    /// nothing confirms its offset.</summary>
+    public void DiscountUnconfirmedEnd(PartitionLedger ledger)
+    {
+        var last = ledger.All.Where(batch => batch.Copies.Holders.Contains(broker.Id)).MaxBy(batch => batch.Header.BaseOffset.Value);
+        if (last is null || !IsRecent(last)) return;
+        if (ledger.All.Any(batch => batch.Header.NextOffset == last.Header.BaseOffset && batch.Copies.LostBy.Contains(broker.Id)))
+            last.Copies.Accidental.Add(broker.Id);
+    }
+
     private bool IsRecent(WrittenBatch batch) => _writtenAt.TryGetValue(batch, out var at) && _busy - at < Window;
 }

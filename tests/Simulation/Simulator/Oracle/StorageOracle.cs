@@ -99,11 +99,13 @@ internal sealed class StorageOracle
     public void JudgeStart(SimulatedBroker broker)
     {
         var recent = _recentWrites[broker];
-        if (!recent.HasRebooted && !_features.Windows) return;
+        var mayBeTorn = recent.HasRebooted || _features.Windows;
+        if (!mayBeTorn && _features.Flushes) return;
         foreach (var (ledger, _) in _partitions.Values.Where(each => each.Ledger.Damaged.Contains(broker.Id)))
         {
             Census(ledger.Partition, CensusCause.Brokers);
-            recent.DiscountTornTail(ledger);
+            if (mayBeTorn) recent.DiscountTornTail(ledger);
+            else recent.DiscountUnconfirmedEnd(ledger);
             Census(ledger.Partition, CensusCause.LostCache);
         }
     }
