@@ -70,7 +70,8 @@ internal sealed class ScriptedPartition : IDisposable
             TimeoutMs = TimeoutMs,
             TopicData = [new(Partition.Topic, default, [new(Partition.Partition, builder.Build())])],
         };
-        Assert.Equal(ErrorCode.None, World.Ask(Leader, link => link.AskAsync(request, 12, Limit)).Responses[0].PartitionResponses[0].ErrorCode);
+        var response = World.Ask(Leader, link => link.AskAsync(request, 12, Limit));
+        Assert.Equal(ErrorCode.None, response.Responses[0].PartitionResponses[0].ErrorCode);
     }
 
     public void Until(Func<bool> condition)
