@@ -27,7 +27,7 @@ internal sealed class LeaderSession(KafkaClient client, BrokerId leader, Consume
     public bool HasFailed { get; set; }
 
     /// <summary>The partitions that had KAFKA_STORAGE_ERROR in the last response.</summary>
-    public List<TopicPartition> Unreadable { get; set; } = [];
+    public TopicPartition[] Unreadable { get; set; } = [];
 
     public async Task<ShareFetchResponse> FetchAsync(HashSet<TopicIdPartition> partitions, int maxRecords, CancellationToken cancellation)
     {

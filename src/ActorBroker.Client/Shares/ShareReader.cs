@@ -225,7 +225,7 @@ internal sealed class ShareReader : IAsyncDisposable
             {
                 if (answer.ErrorCode != ErrorCode.KafkaStorageError || _client.Metadata.NameOf(topic.TopicId) is not { } name) continue;
                 var partition = new TopicPartition(name, answer.PartitionIndex);
-                session.Unreadable.Add(partition);
+                session.Unreadable = [.. session.Unreadable, partition];
                 if (!before.Contains(partition)) Log.StorageError(_log, partition);
             }
     }
