@@ -1,3 +1,5 @@
+using ActorBroker.Journal.Epochs;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Simulation.Simulator.Oracle;
@@ -23,6 +25,25 @@ internal static partial class Regressions
 
         ledger.Write(stale, BatchAt(offset: 1, epoch: 1));
         Assert.Equal(new(2), ledger.AgreedEnd(stale, logEnd: new(2), () => [shared]));
+    }
+
+    public static void Only_a_compacted_log_may_have_an_abort_marker_that_a_repair_has_written_again()
+    {
+        BrokerId leader = new(1);
+        var epochs = LeaderEpochs.Empty.Assign(new(0), Offset.Zero);
+        var ledger = new PartitionLedger(First, () => Offset.Zero);
+        var original = ledger.Write(leader, RawBatch.At(new ControlRecord(ControlRecordType.Abort, 5).ToBatch(1, 7, 0), 0)!);
+        ledger.Commit(leader, new(0), highWatermark: new(1), () => []);
+
+        Assert.Null(ledger.Find(Rewritten(ControlRecordType.Abort, producerId: 7)));
+
+        ledger.Cleanup = Cleanup.Compaction;
+        Assert.Same(original, ledger.Find(Rewritten(ControlRecordType.Abort, producerId: 7)));
+        Assert.Null(ledger.Find(Rewritten(ControlRecordType.Commit, producerId: 7)));
+        Assert.Null(ledger.Find(Rewritten(ControlRecordType.Abort, producerId: 8)));
+
+        RawBatch Rewritten(ControlRecordType type, long producerId) =>
+            RawBatch.At(EmptyBatches.Marker(type, producerId, 0, Offset.Zero, epochs), 0)!;
     }
 
     private static RawBatch BatchAt(long offset, int epoch)

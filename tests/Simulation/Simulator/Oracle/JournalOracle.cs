@@ -81,9 +81,10 @@ internal sealed class JournalOracle(IReadOnlyList<SimulatedBroker> brokers, int 
             if (!broker.IsServing || !broker.Voter.Counts || broker.Metadata.Version < metadataVersion) continue;
             voter.Files.RemoveAll(file =>
                 !broker.Disk.FileExists(file.Path) || !broker.Disk.ReadableBytes(file.Path).AsSpan().StartsWith(file.Bytes));
-            var isBehind = voter.LostEntries.Intersect(brokers.SelectMany(EntriesOf)).Except(EntriesOf(broker)).Any();
-            var isOnlyInMemory = voter.HasLostLastCopy && voter.Process == broker.Node && !voter.LostEntries.IsSubsetOf(EntriesOf(broker));
-            if (voter.Files.Count == 0 && !isBehind && !isOnlyInMemory) _impaired.Remove(broker);
+            if (voter.Files.Count > 0) continue;
+            var missing = voter.LostEntries.Except(EntriesOf(broker)).ToHashSet();
+            var isOnlyInMemory = voter.HasLostLastCopy && voter.Process == broker.Node;
+            if (missing.Count == 0 || !(isOnlyInMemory || missing.Overlaps(brokers.SelectMany(EntriesOf)))) _impaired.Remove(broker);
         }
         ForgetRestoredEntries();
     }

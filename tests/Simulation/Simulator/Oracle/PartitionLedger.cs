@@ -85,7 +85,7 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
     /// <summary>Returns the written batch of which these bytes are a copy, or null.</summary>
     public WrittenBatch? Find(RawBatch stored) =>
         At(stored.Header.BaseOffset).OrderBy(batch => batch.State != BatchState.Committed)
-            .FirstOrDefault(batch => batch.IsStoredAs(stored))
+            .FirstOrDefault(batch => batch.IsStoredAs(stored, Cleanup))
         ?? LostMarkerFor(stored);
 
     public IEnumerable<WrittenBatch> At(Offset baseOffset) => _byOffset.GetValueOrDefault(baseOffset) ?? [];

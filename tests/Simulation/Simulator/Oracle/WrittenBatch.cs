@@ -63,19 +63,22 @@ internal sealed class WrittenBatch(RawBatch original)
         && other.BaseSequence == Header.BaseSequence;
 
     /// <summary>Returns whether the bytes are this batch, or what compaction or an accepted loss may leave of it.</summary>
-    public bool IsStoredAs(RawBatch stored)
+    public bool IsStoredAs(RawBatch stored, Cleanup cleanup)
     {
         if (_forms.Contains(stored.Header)) return true;
         var isCompacted = State != BatchState.Uncommitted && HasIdentityOf(stored.Header) && RecordsOf(stored).All(Records.Contains);
-        if (!isCompacted && !IsRewrittenAs(stored)) return false;
+        if (!isCompacted && !IsRewrittenAs(stored, cleanup)) return false;
         _forms.Add(stored.Header);
         return true;
     }
 
     public override string ToString() => original.ToString();
 
-    /// <summary>A replica writes a lost abort marker again, so that the aborted records stay hidden.</summary>
-    private bool IsRewrittenAs(RawBatch stored) => IsGivenUp && Decides == ControlRecordType.Abort && stored.Header.Attributes.IsControl
+    /// <summary>A replica writes an abort marker again, so that its aborted records stay hidden, if the marker is lost or if the source of
+    /// a repair has removed it.</summary>
+    private bool IsRewrittenAs(RawBatch stored, Cleanup cleanup) =>
+        (IsGivenUp || (cleanup != Cleanup.Nothing && State != BatchState.Uncommitted))
+        && Decides == ControlRecordType.Abort && stored.Header.Attributes.IsControl
         && stored.Header.BaseOffset == Header.BaseOffset && stored.Header.LeaderEpoch == Header.LeaderEpoch
         && stored.Header.ProducerId == Header.ProducerId && ControlRecord.Of(stored.Bytes)?.Type == ControlRecordType.Abort;
 }
