@@ -36,6 +36,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     private DurableState? _durable;
     private int _boots;
     private DurableState? _atPowerFailure;
+    private int _openFiles;
 
     /// <summary>A disk in memory.</summary>
     public FaultyFileSystem(TimeProvider clock)
@@ -91,6 +92,9 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
 
     /// <summary>How often files were flushed.</summary>
     public int Flushes { get; private set; }
+
+    /// <summary>How many files were opened and not closed.</summary>
+    public int OpenFiles => Volatile.Read(ref _openFiles);
 
     public string? BootId => _durable is null ? _disk.BootId : $"boot {_boots}";
 
@@ -174,6 +178,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
         {
             var isNew = !_disk.FileExists(path);
             var file = _disk.Open(path, mode);
+            Interlocked.Increment(ref _openFiles);
             if (_durable is null) return new FaultyFile(this, path, file, null);
             if (!_durableFiles.TryGetValue(file, out var durable)) _durableFiles[file] = durable = new DurableFile([]);
             if (isNew) _durable.CreateFile(path, durable);
@@ -292,7 +297,8 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     }
 
     /// <summary>A file that the process may not use is still there; one on a failed disk is not.</summary>
-    private bool CanSee(string path) => Fault?.Invoke(path) is null or UnauthorizedAccessException;
+    private bool CanSee(string path) =>
+        Fault?.Invoke(path) is not { } fault || fault is UnauthorizedAccessException || LogStorageException.IsInUse(fault);
 
     private void ThrowFault(string path)
     {
@@ -314,6 +320,8 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
 
     private sealed class FaultyFile(FaultyFileSystem disk, string path, ILogFile file, DurableFile? durable) : ILogFile
     {
+        private bool _isClosed;
+
         public SafeFileHandle? Handle => file.Handle;
 
         public long LengthBytes => file.LengthBytes;
@@ -385,7 +393,11 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
             lock (disk._gate) durable?.Flush();
         }
 
-        public void Dispose() => file.Dispose();
+        public void Dispose()
+        {
+            if (!Interlocked.Exchange(ref _isClosed, true)) Interlocked.Decrement(ref disk._openFiles);
+            file.Dispose();
+        }
 
         private FileWrite Describe(byte[] bytes, long position)
         {

@@ -237,9 +237,9 @@ internal sealed class LogSegment : ISegmentFacts, IDisposable
     /// <summary>Removes the files of a segment that is not part of the log.</summary>
     public void Unlink()
     {
+        CloseFiles(); // A file that can't be removed must not keep the others open.
         Keys.Close(deletesFile: true);
-        if (_isQuarantined) LogFile.Dispose();
-        else LogFile.Delete();
+        if (!_isQuarantined) LogFile.Delete();
         foreach (var file in Records) file.Delete();
     }
 

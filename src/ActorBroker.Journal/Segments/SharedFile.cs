@@ -142,12 +142,12 @@ internal sealed class SharedFile : IDisposable
     /// <summary>Removes the file. Its users can still read it, but it can't be opened again: another file may get the name.</summary>
     public void Delete()
     {
+        Dispose();
         lock (_opening)
         {
             _isRemoved = true;
             _files.DeleteFile(_path);
         }
-        Dispose();
     }
 
     /// <summary>Closes the file unless it has users.</summary>

@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Recovery;
 using ActorBroker.Protocol;
@@ -49,6 +50,9 @@ public sealed class CrashPointTests
     public static IEnumerable<object[]> Cases =>
         from change in Enum.GetValues<Change>() from crash in Enum.GetValues<Crash>() select new object[] { change, crash };
 
+    public static IEnumerable<object[]> Failures =>
+        from change in Enum.GetValues<Change>() from calls in new[] { 1, 2, 3, int.MaxValue } select new object[] { change, calls };
+
     [Theory]
     [MemberData(nameof(Cases))]
     public void A_crash_at_any_step_leaves_the_old_log_or_the_new_one(Change change, Crash crash)
@@ -70,6 +74,31 @@ public sealed class CrashPointTests
                 Check(disk, seed % 2 == 0 ? checkpoint : default, change, before, after, isFinished);
             }
         Assert.True(steps > 2, $"{change} has made only {steps} calls");
+    }
+
+    /// <summary>On Windows, a file that stays open keeps its partition from being deleted, and from being created again.</summary>
+    [Theory]
+    [MemberData(nameof(Failures))]
+    public void A_file_in_use_at_any_step_loses_nothing_and_leaves_no_file_open(Change change, int failedCalls)
+    {
+        var before = Batches(Prepared(new TestDisk(), change, isDamaged: false));
+        var finished = Prepared(new TestDisk(), change, isDamaged: false);
+        Apply(finished, change);
+        var after = Batches(finished);
+        for (int step = 0, calls = 0; calls >= step; step++)
+        {
+            var disk = new TestDisk();
+            var log = Prepared(disk, change, isDamaged: true);
+            calls = 0;
+            disk.Files.Fault = path => calls++ - step is >= 0 and var failed && failed < failedCalls ? SharingViolations.InUse(path) : null;
+            var failure = Record.Exception(() => Apply(log, change));
+            disk.Files.Fault = null;
+            log.Close(clean: true);
+
+            Assert.True(failure is null || LogStorageException.IsInUse(failure), $"{failure}");
+            Assert.True(disk.Files.OpenFiles == 0, $"{disk.Files.OpenFiles} files stay open after step {step}: {failure}");
+            Check(disk, log.Checkpoint, change, before, after, isFinished: calls <= step);
+        }
     }
 
     /// <returns>True if the change has finished before the step.</returns>
@@ -122,7 +151,7 @@ public sealed class CrashPointTests
 
     private static PartitionLog Prepared(TestDisk disk, Change change, bool isDamaged)
     {
-        var log = disk.Open(Config with { CleanupCompact = change == Change.Compact });
+        var log = disk.Open(Config with { CleanupCompact = change == Change.Compact, HasKeyIndex = change == Change.Compact });
         if (change == Change.FirstAppend) return log;
         for (var i = 0; i < 24; i++) log.Append(CompactionKit.Batch(($"{i % 5}", $"{i}")), epoch: i / 5);
         log.Append(new ControlRecord(ControlRecordType.Abort, 0).ToBatch(TestBatch.Time, producerId: 7, producerEpoch: 0), epoch: 4);
