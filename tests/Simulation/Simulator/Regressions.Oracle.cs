@@ -32,7 +32,9 @@ internal static partial class Regressions
         BrokerId leader = new(1);
         var epochs = LeaderEpochs.Empty.Assign(new(0), Offset.Zero);
         var ledger = new PartitionLedger(First, () => Offset.Zero);
-        var original = ledger.Write(leader, RawBatch.At(new ControlRecord(ControlRecordType.Abort, 5).ToBatch(1, 7, 0), 0)!);
+        var bytes = new ControlRecord(ControlRecordType.Abort, 5).ToBatch(timestampMs: 1, producerId: 7, producerEpoch: 0);
+        RecordBatchPatch.AssignOffset(bytes, Offset.Zero, new(0));
+        var original = ledger.Write(leader, RawBatch.At(bytes, 0)!);
         ledger.Commit(leader, new(0), highWatermark: new(1), () => []);
 
         Assert.Null(ledger.Find(Rewritten(ControlRecordType.Abort, producerId: 7)));
