@@ -296,9 +296,10 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
         if (file is not null) _durableFiles.Remove(file);
     }
 
-    /// <summary>A file that the process may not use is still there; one on a failed disk is not.</summary>
+    /// <summary>A file that the process may not use or enlarge is still there; one on a failed disk is not.</summary>
     private bool CanSee(string path) =>
-        Fault?.Invoke(path) is not { } fault || fault is UnauthorizedAccessException || LogStorageException.IsInUse(fault);
+        Fault?.Invoke(path) is not { } fault || fault is UnauthorizedAccessException || LogStorageException.IsInUse(fault)
+        || LogStorageException.IsFull(fault);
 
     private void ThrowFault(string path)
     {

@@ -51,7 +51,11 @@ public sealed class CrashPointTests
         from change in Enum.GetValues<Change>() from crash in Enum.GetValues<Crash>() select new object[] { change, crash };
 
     public static IEnumerable<object[]> Failures =>
-        from change in Enum.GetValues<Change>() from calls in new[] { 1, 2, 3, int.MaxValue } select new object[] { change, calls };
+        from change in Enum.GetValues<Change>()
+        from isDiskFull in new[] { false, true }
+        from isRetried in new[] { false, true }
+        where !isRetried || change > Change.Roll // Another append would write other offsets.
+        select new object[] { change, isDiskFull, isRetried };
 
     [Theory]
     [MemberData(nameof(Cases))]
@@ -79,26 +83,33 @@ public sealed class CrashPointTests
     /// <summary>On Windows, a file that stays open keeps its partition from being deleted, and from being created again.</summary>
     [Theory]
     [MemberData(nameof(Failures))]
-    public void A_file_in_use_at_any_step_loses_nothing_and_leaves_no_file_open(Change change, int failedCalls)
+    public void A_failure_at_any_step_loses_nothing_and_leaves_no_file_open(Change change, bool isDiskFull, bool isRetried)
     {
         var before = Batches(Prepared(new TestDisk(), change, isDamaged: false));
         var finished = Prepared(new TestDisk(), change, isDamaged: false);
         Apply(finished, change);
         var after = Batches(finished);
-        for (int step = 0, calls = 0; calls >= step; step++)
-        {
-            var disk = new TestDisk();
-            var log = Prepared(disk, change, isDamaged: true);
-            calls = 0;
-            disk.Files.Fault = path => calls++ - step is >= 0 and var failed && failed < failedCalls ? SharingViolations.InUse(path) : null;
-            var failure = Record.Exception(() => Apply(log, change));
-            disk.Files.Fault = null;
-            log.Close(clean: true);
+        foreach (var failedCalls in (int[])[1, 2, 3, int.MaxValue])
+            for (int step = 0, calls = 0; calls >= step; step++)
+            {
+                var disk = new TestDisk();
+                var log = Prepared(disk, change, isDamaged: true);
+                calls = 0;
+                disk.Files.Fault = path => calls++ - step is >= 0 and var failed && failed < failedCalls ? FailureOf(path) : null;
+                var failure = Record.Exception(() => Apply(log, change));
+                disk.Files.Fault = null;
+                var isRepeated = isRetried && failure is not null && !log.IsOffline;
+                if (isRepeated) Apply(log, change);
+                log.Close(clean: true);
 
-            Assert.True(failure is null || LogStorageException.IsInUse(failure), $"{failure}");
-            Assert.True(disk.Files.OpenFiles == 0, $"{disk.Files.OpenFiles} files stay open after step {step}: {failure}");
-            Check(disk, log.Checkpoint, change, before, after, isFinished: calls <= step);
-        }
+                Assert.True(failure is null or IOException, $"{failure}");
+                Assert.True(disk.Files.OpenFiles == 0, $"{disk.Files.OpenFiles} files stay open after step {step}: {failure}");
+                // A second compaction may merge more segments, and drop the empty batches that ended them.
+                Check(disk, log.Checkpoint, change, before, after, isFinished: failure is null || (isRepeated && change != Change.Compact));
+            }
+
+        IOException FailureOf(string path) =>
+            isDiskFull ? new IOException($"No space left on device : '{path}'", 28) : SharingViolations.InUse(path);
     }
 
     /// <returns>True if the change has finished before the step.</returns>
