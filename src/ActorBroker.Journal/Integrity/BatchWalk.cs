@@ -58,6 +58,9 @@ internal sealed class BatchWalk : IDisposable
     /// that epoch. Null if the log's own epochs should be complete.</summary>
     public LeaderEpochs? UnverifiedEpochs { get; init; }
 
+    /// <summary>A gap below this offset was flushed with its frame. Without a frame, it counts only if no bad bytes follow it.</summary>
+    public Offset GapsFramedBelow { get; set; }
+
     /// <summary>The frame of the current batch.</summary>
     public ref readonly Frame Frame => ref _frames.Current;
 
@@ -164,7 +167,7 @@ internal sealed class BatchWalk : IDisposable
         _tag = 0;
         _mayBeReplaced = Frame.Kind == FrameKind.Batches && Frame.Epoch < _epochs.At(Frame.To + -1);
         _untagged = Frame.Kind is FrameKind.Summary or FrameKind.Unknown
-            ? new(_chunk, Frame, _epochs, KnownEnds) { UnverifiedEpochs = UnverifiedEpochs }
+            ? new(_chunk, Frame, _epochs, KnownEnds) { UnverifiedEpochs = UnverifiedEpochs, GapsFramedBelow = GapsFramedBelow }
             : null;
         return true;
     }

@@ -33,6 +33,9 @@ internal sealed class UntaggedBatches
     /// <summary>The places where the offsets go back, or null until a batch has followed a gap. There usually are none.</summary>
     private List<(long Position, Offset Offset)>? _setbacks;
 
+    /// <summary>The position at which the headers after the last gap stop following each other.</summary>
+    private long _chainEnd;
+
     public UntaggedBatches(ChunkReader chunk, in Frame frame, LeaderEpochs epochs, IReadOnlyList<Offset> knownEnds)
     {
         _chunk = chunk;
@@ -47,6 +50,9 @@ internal sealed class UntaggedBatches
     /// <inheritdoc cref="BatchWalk.UnverifiedEpochs"/>
     public LeaderEpochs? UnverifiedEpochs { get; init; }
 
+    /// <inheritdoc cref="BatchWalk.GapsFramedBelow"/>
+    public Offset GapsFramedBelow { get; init; }
+
     /// <param name="header">A batch whose CRC is right.</param>
     /// <param name="last">The position and the offset at which the last intact batch ends.</param>
     public bool Confirms(long position, in RecordBatchHeader header, (long Position, Offset Offset) last)
@@ -54,6 +60,8 @@ internal sealed class UntaggedBatches
         if (_matchesDigest || _areAllInDoubt) return _matchesDigest;
         if (header.BaseOffset > last.Offset && IsFilledLater(new(last.Offset, header.BaseOffset), position)) return false;
         var continues = last == (position, header.BaseOffset);
+        // A misdirected write looks like a gap, but leaves other bytes in its own place.
+        if (!continues && last.Position == position && last.Offset < GapsFramedBelow && !IsUnbrokenFrom(position)) return false;
         var end = position + header.TotalBytes;
         var successor = HeaderAt(end);
         if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To
@@ -90,6 +98,13 @@ internal sealed class UntaggedBatches
     /// <summary>Returns whether batches after a position have offsets of a gap before it. The batch there is misdirected then.</summary>
     private bool IsFilledLater(OffsetRange gap, long position) =>
         (_setbacks ??= FindSetbacks(position)).Exists(setback => setback.Position > position && gap.Contains(setback.Offset));
+
+    private bool IsUnbrokenFrom(long position)
+    {
+        if (position >= _chainEnd)
+            for (_chainEnd = position; HeaderAt(_chainEnd) is { } header;) _chainEnd += header.TotalBytes;
+        return _chainEnd == _frame.End;
+    }
 
     private List<(long Position, Offset Offset)> FindSetbacks(long position)
     {

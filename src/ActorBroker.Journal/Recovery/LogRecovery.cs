@@ -227,6 +227,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         try
         {
             using var walk = BatchWalk.Unframed(file, frames.View.Last, nextBase, _epochs, [_known.Flushed, _known.HighWatermark]);
+            if (segment.Id.Serial == 0) walk.GapsFramedBelow = DurableEnd; // In a compacted segment, gaps are too common to doubt.
             while (true)
             {
                 var isFound = walk.MoveNext();

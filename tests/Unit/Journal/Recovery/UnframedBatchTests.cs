@@ -31,6 +31,28 @@ public sealed class UnframedBatchTests
         Assert.Equal(20, reopened.LogEndOffset.Value);
     }
 
+    /// <summary>The write misses its own place, so no later batch has the offsets that it has overwritten.</summary>
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 0)]
+    [InlineData(2, 3)]
+    public void A_write_that_lands_on_the_batches_before_it_leaves_no_silent_gap(int count, int later)
+    {
+        var log = _disk.Open();
+        log.AppendMany(10 + count + later);
+        log.Close(clean: true);
+        var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
+        var written = bytes.AsSpan(10 * BatchBytes, count * BatchBytes);
+        written.CopyTo(bytes.AsSpan((10 - count) * BatchBytes));
+        written.Clear();
+        _disk.Files.WriteAll(_disk.PathOf(0), bytes);
+        _disk.DeleteAll(SegmentName.Frames);
+
+        using var reopened = _disk.Open(checkpoint: log.Checkpoint);
+
+        Assert.Equal(10 - count, reopened.Corrupt() is [var first, ..] ? first.From : reopened.Damage.LostTail?.From.Value);
+    }
+
     [Fact]
     public void The_high_watermark_confirms_the_offset_of_a_last_batch_after_corrupt_bytes()
     {
