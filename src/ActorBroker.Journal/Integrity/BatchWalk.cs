@@ -58,8 +58,8 @@ internal sealed class BatchWalk : IDisposable
     /// that epoch. Null if the log's own epochs should be complete.</summary>
     public LeaderEpochs? UnverifiedEpochs { get; init; }
 
-    /// <summary>A gap below this offset was flushed with its frame. Without a frame, it counts only if no bad bytes follow it.</summary>
-    public Offset GapsFramedBelow { get; set; }
+    /// <summary>Among bytes without frames, a gap below this offset counts as corruption if the file has bad bytes.</summary>
+    public Offset DoubtsGapsBelow { get; set; }
 
     /// <summary>The frame of the current batch.</summary>
     public ref readonly Frame Frame => ref _frames.Current;
@@ -86,7 +86,7 @@ internal sealed class BatchWalk : IDisposable
     public bool HasUnreadableBlocks => _chunk.HasUnreadableBlocks;
 
     /// <summary>The current batch's bytes, which are valid until the next call.</summary>
-    public ReadOnlySpan<byte> Bytes => _chunk.At(Position, (int)Header.TotalBytes)[..(int)Header.TotalBytes];
+    public ReadOnlySpan<byte> Bytes => _chunk.Exactly(Position, (int)Header.TotalBytes);
 
     /// <summary>Walks over the bytes of a file that follow its last frame.</summary>
     /// <param name="end">The offset at which the segment must end, or null if that is unknown.</param>
@@ -167,7 +167,7 @@ internal sealed class BatchWalk : IDisposable
         _tag = 0;
         _mayBeReplaced = Frame.Kind == FrameKind.Batches && Frame.Epoch < _epochs.At(Frame.To + -1);
         _untagged = Frame.Kind is FrameKind.Summary or FrameKind.Unknown
-            ? new(_chunk, Frame, _epochs, KnownEnds) { UnverifiedEpochs = UnverifiedEpochs, GapsFramedBelow = GapsFramedBelow }
+            ? new(_chunk, Frame, _epochs, KnownEnds) { UnverifiedEpochs = UnverifiedEpochs, DoubtsGapsBelow = DoubtsGapsBelow }
             : null;
         return true;
     }

@@ -42,6 +42,15 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
         return _bytes.AsSpan(0, _count);
     }
 
+    /// <summary>Returns bytes that the caller has verified. A block may have failed since then, and must not appear as 0xFF bytes.</summary>
+    /// <exception cref="IOException">The disk can't read the bytes.</exception>
+    public ReadOnlySpan<byte> Exactly(long position, int count)
+    {
+        var bytes = At(position, count)[..count];
+        if (HasUnreadableBlocks) file.Read(_bytes.AsSpan((int)(position - _start), count), position);
+        return bytes;
+    }
+
     /// <summary>Computes the CRC of the batch at a position in chunks, because a corrupt length may claim gigabytes.</summary>
     /// <returns>Null if the file ends within the batch.</returns>
     public uint? CrcOf(long position, in RecordBatchHeader header)

@@ -110,7 +110,9 @@ internal sealed class SegmentRepair : IDisposable
         var own = log.Epochs.At(batch.LastOffset);
         if (batch.NextOffset > committed) return own == batch.LeaderEpoch;
         var end = Offset.Max(log.Damage.FirstFrom(needed.From)?.To ?? needed.To, Offset.Max(needed.To, batch.LastOffset));
-        return own <= batch.LeaderEpoch && batch.LeaderEpoch <= log.Epochs.At(end);
+        // A log that has lost its manifest knows only the epochs of its intact batches, and may have none.
+        var next = log.Epochs.At(log.Epochs.Entries is [var first, ..] ? Offset.Max(end, first.StartOffset) : end);
+        return own <= batch.LeaderEpoch && (next.IsNone || batch.LeaderEpoch <= next);
     }
 
     /// <summary>Returns whether the log itself has an intact batch within these offsets, as after a read error that has passed.</summary>

@@ -33,8 +33,8 @@ internal sealed class UntaggedBatches
     /// <summary>The places where the offsets go back, or null until a batch has followed a gap. There usually are none.</summary>
     private List<(long Position, Offset Offset)>? _setbacks;
 
-    /// <summary>The position at which the headers after the last gap stop following each other.</summary>
-    private long _chainEnd;
+    /// <summary>True if the whole file consists of batches. It is null until a batch has followed a gap.</summary>
+    private bool? _isUnbroken;
 
     public UntaggedBatches(ChunkReader chunk, in Frame frame, LeaderEpochs epochs, IReadOnlyList<Offset> knownEnds)
     {
@@ -50,8 +50,8 @@ internal sealed class UntaggedBatches
     /// <inheritdoc cref="BatchWalk.UnverifiedEpochs"/>
     public LeaderEpochs? UnverifiedEpochs { get; init; }
 
-    /// <inheritdoc cref="BatchWalk.GapsFramedBelow"/>
-    public Offset GapsFramedBelow { get; init; }
+    /// <inheritdoc cref="BatchWalk.DoubtsGapsBelow"/>
+    public Offset DoubtsGapsBelow { get; init; }
 
     /// <param name="header">A batch whose CRC is right.</param>
     /// <param name="last">The position and the offset at which the last intact batch ends.</param>
@@ -60,16 +60,15 @@ internal sealed class UntaggedBatches
         if (_matchesDigest || _areAllInDoubt) return _matchesDigest;
         if (header.BaseOffset > last.Offset && IsFilledLater(new(last.Offset, header.BaseOffset), position)) return false;
         var continues = last == (position, header.BaseOffset);
-        // A misdirected write looks like a gap, but leaves other bytes in its own place.
-        if (!continues && last.Position == position && last.Offset < GapsFramedBelow && !IsUnbrokenFrom(position)) return false;
+        if (!continues && last.Position == position && !MayHaveGapAt(last.Offset)) return false;
         var end = position + header.TotalBytes;
         var successor = HeaderAt(end);
         if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To
             || header.BaseOffset != (_afterIncomplete ?? header.BaseOffset))
             return false;
         var following = successor?.BaseOffset ?? (end == _frame.End ? _frame.To : Offset.None);
-        // Without any record, a batch between two gaps is what compaction leaves. A digest that does not match may be about this batch.
-        var fitsGap = _frame.Kind == FrameKind.Unknown && successor?.BaseOffset > header.NextOffset && position != _overlapping;
+        // Without any record, a batch between two gaps is what compaction leaves.
+        var fitsGap = successor?.BaseOffset > header.NextOffset && position != _overlapping && MayHaveGapAt(header.NextOffset);
         if (continues || following == header.NextOffset || (successor is null && _knownEnds.Contains(header.NextOffset)) || fitsGap)
         {
             _epoch = header.LeaderEpoch;
@@ -99,11 +98,16 @@ internal sealed class UntaggedBatches
     private bool IsFilledLater(OffsetRange gap, long position) =>
         (_setbacks ??= FindSetbacks(position)).Exists(setback => setback.Position > position && gap.Contains(setback.Offset));
 
-    private bool IsUnbrokenFrom(long position)
+    /// <summary>A misdirected write looks like a gap, but leaves bad bytes in its own place, or a digest that does not
+    /// match.</summary>
+    private bool MayHaveGapAt(Offset offset) =>
+        _frame.Kind == FrameKind.Unknown && (offset >= DoubtsGapsBelow || (_isUnbroken ??= IsUnbroken()));
+
+    private bool IsUnbroken()
     {
-        if (position >= _chainEnd)
-            for (_chainEnd = position; HeaderAt(_chainEnd) is { } header;) _chainEnd += header.TotalBytes;
-        return _chainEnd == _frame.End;
+        var position = 0L;
+        while (HeaderAt(position) is { } header) position += header.TotalBytes;
+        return position == _frame.End;
     }
 
     private List<(long Position, Offset Offset)> FindSetbacks(long position)

@@ -76,6 +76,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         if (_segments.Count == 0) _segments.Add(LogSegment.Empty(place, new(_known.LogStart), nowMs));
         _damage.KeepOnly(new(_known.LogStart, new(long.MaxValue)));
         InsertMissing(0, new(_known.LogStart, _segments[0].BaseOffset));
+        if (_mark?.Truncations < manifest.Checkpoint.Truncations) DropReplacedFrames(_segments[^1].Frames);
         for (var i = 0; i < _segments.Count; i++) Complete(i);
         var end = FindEnd();
         if (DurableEnd > end) _damage.LostTail = new(end, Offset.Max(_known.Flushed, end), Offset.Max(_known.HighWatermark, end));
@@ -89,7 +90,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         {
             // A folder that has missed a truncation may have other records than those that were committed later.
             HighWatermark = checkpoint.Truncations > Math.Max(manifest.Checkpoint.Truncations, _mark?.Truncations ?? 0)
-                ? manifest.Checkpoint.HighWatermark
+                ? Offset.Min(manifest.Checkpoint.HighWatermark, checkpoint.HighWatermark)
                 : _known.HighWatermark,
             CleanedUpTo = manifest.CleanedUpTo,
             ExpiredBelow = manifest.ExpiredBelow,
@@ -158,6 +159,18 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         Offset Highest(Func<LogCheckpoint, Offset> offset) => valid.Max(offset);
     }
 
+    /// <summary>If the frames are from before a truncation, the last ones describe batches of epochs that the log has replaced.</summary>
+    private void DropReplacedFrames(FrameFile frames)
+    {
+        var kept = frames.View;
+        while (kept.Last is { Kind: FrameKind.Batches, Count: > 0 } last && _epochs.At(last.To + -1) is { IsNone: false } epoch
+            && epoch != last.Epoch)
+            kept = FrameCursor.Before(frames, FrameKey.OfPosition(last.Start));
+        if (kept == frames.View) return;
+        frames.Rewind(kept);
+        frames.Publish();
+    }
+
     /// <summary>Brings the frames of a segment up to the end of its file, and notes files that are shorter than recorded.</summary>
     private void Complete(int index)
     {
@@ -196,15 +209,18 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         while (frames.MoveNext())
         {
             if (frames.Current.Epoch <= _epochs.Latest) continue;
-            if (frames.Current.Kind != FrameKind.Summary) _epochs = _epochs.Assign(frames.Current.Epoch, frames.Current.From);
-            else ReadEpochs(segment, frames.Current);
+            // A frame of a compacted log may begin with a gap, whose offsets had earlier epochs.
+            var frame = frames.Current;
+            if (frame.Kind == FrameKind.Summary || config.IsCompacted) ReadEpochs(segment, frame);
+            if (frame.Kind != FrameKind.Summary && frame.Epoch > _epochs.Latest)
+                _epochs = _epochs.Assign(frame.Epoch, config.IsCompacted ? frame.To + -1 : frame.From);
         }
     }
 
-    private void ReadEpochs(LogSegment segment, in Frame summary)
+    private void ReadEpochs(LogSegment segment, in Frame frame)
     {
-        using var walk = segment.Walk(FrameKey.OfPosition(summary.Start), _epochs);
-        while (walk.MoveNext() && walk.Position < summary.End)
+        using var walk = segment.Walk(FrameKey.OfPosition(frame.Start), _epochs);
+        while (walk.MoveNext() && walk.Position < frame.End)
             if (walk.Header.LeaderEpoch > _epochs.Latest) _epochs = _epochs.Assign(walk.Header.LeaderEpoch, walk.Header.BaseOffset);
     }
 
@@ -227,7 +243,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         try
         {
             using var walk = BatchWalk.Unframed(file, frames.View.Last, nextBase, _epochs, [_known.Flushed, _known.HighWatermark]);
-            if (segment.Id.Serial == 0) walk.GapsFramedBelow = DurableEnd; // In a compacted segment, gaps are too common to doubt.
+            // In a compacted segment, gaps are too common to doubt. A killed process may have torn the write after an unflushed gap.
+            if (segment.Id.Serial == 0) walk.DoubtsGapsBelow = _isSameBoot ? DurableEnd : new(long.MaxValue);
             while (true)
             {
                 var isFound = walk.MoveNext();

@@ -9,9 +9,9 @@ namespace ActorBroker.Tests.Unit.Journal.Integrity;
 /// <summary>Runs the scrubber and repairs on the test's thread.</summary>
 internal static class TestRepairs
 {
-    public static LogScrub Scrub(this PartitionLog log)
+    public static LogScrub Scrub(this PartitionLog log, bool includesDeleted = false)
     {
-        using var scrub = new LogScrub(log, LogScrub.AllOf(log));
+        using var scrub = new LogScrub(log, LogScrub.AllOf(log)) { IncludesDeleted = includesDeleted };
         while (!scrub.IsDone) scrub.Continue();
         return scrub;
     }

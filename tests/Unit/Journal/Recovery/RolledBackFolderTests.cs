@@ -1,7 +1,9 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Compaction;
+using ActorBroker.Tests.Unit.Journal.Integrity;
 using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Recovery;
@@ -85,7 +87,29 @@ public sealed class RolledBackFolderTests
 
         using var reopened = _disk.Open(checkpoint: log.Checkpoint);
 
-        Assert.Equal([new(new(5), new(10))], reopened.Damage.Ranges.ToArray());
+        Assert.Equal(5, reopened.ReadAll().Count);
+        Assert.Equal((5, 10), (reopened.Damage.LostTail?.From.Value, reopened.Damage.LostTail?.Flushed.Value));
+    }
+
+    [Fact]
+    public void Frames_from_before_a_truncation_cost_no_records_and_hide_no_abort()
+    {
+        var log = _disk.Open();
+        log.Append(TransactionLogs.Record(sequence: 0));
+        log.AppendMany(3);
+        log.Flush();
+        var copy = Copy();
+        log.TruncateTo(new(1), TestBatch.Time);
+        log.Append(new ControlRecord(ControlRecordType.Abort, 0).ToBatch(TestBatch.Time, TransactionLogs.Producer, 0), epoch: 1);
+        log.Append(TestBatch.Of(5), epoch: 1);
+        log.Commit();
+        log.Close(clean: true);
+        _disk.Files.WriteAll(_disk.PathOf(0, SegmentName.Frames), copy[_disk.PathOf(0, SegmentName.Frames)]);
+
+        using var reopened = _disk.Open(checkpoint: log.Checkpoint);
+
+        Assert.Equal(3, reopened.ReadAll().Count);
+        Assert.Equal([TransactionLogs.Producer], TransactionLogs.AbortedAtStart(reopened) ?? []);
     }
 
     private static void AppendKeys(PartitionLog log, int first, int count)
