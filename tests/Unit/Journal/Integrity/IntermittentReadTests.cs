@@ -19,6 +19,7 @@ public sealed class IntermittentReadTests
         for (int first = 0, calls = 0; calls >= first; first++)
         {
             calls = 0;
+            // The read of a range fails, and then one of its blocks.
             disk.Files.Fault = path => calls++ - first is 0 or 9 ? FaultyFileSystem.InputOutputError(path) : null;
             var position = 0L;
             byte[] read = [];

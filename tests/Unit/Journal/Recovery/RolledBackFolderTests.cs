@@ -112,6 +112,22 @@ public sealed class RolledBackFolderTests
         Assert.Equal([TransactionLogs.Producer], TransactionLogs.AbortedAtStart(reopened) ?? []);
     }
 
+    /// <summary>The manifest keeps the lost high watermark until the loss is reported, and the superblock may get ahead of it.</summary>
+    [Fact]
+    public void A_manifest_does_not_commit_more_than_a_newer_superblock()
+    {
+        var log = _disk.Open();
+        log.AppendMany(10);
+        log.Commit();
+        log.Manifest.Invalidate();
+        log.Close(clean: true);
+        var newer = log.Checkpoint with { Truncations = log.Checkpoint.Truncations + 1, HighWatermark = new(4) };
+
+        using var reopened = _disk.Open(checkpoint: newer);
+
+        Assert.Equal(4, reopened.HighWatermark.Value);
+    }
+
     private static void AppendKeys(PartitionLog log, int first, int count)
     {
         foreach (var i in Enumerable.Range(first, count)) log.Append(CompactionKit.Batch((i % 4 == 0 ? $"{i}" : "hot", "value")));

@@ -53,6 +53,26 @@ public sealed class UnframedBatchTests
         Assert.Equal(10 - count, reopened.Corrupt() is [var first, ..] ? first.From : reopened.Damage.LostTail?.From.Value);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_write_that_lands_on_the_batch_after_it_leaves_no_silent_gap(bool isKnownAsFlushed)
+    {
+        var log = _disk.Open();
+        log.AppendMany(10);
+        log.Close(clean: true);
+        var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
+        bytes.AsSpan(4 * BatchBytes, BatchBytes).CopyTo(bytes.AsSpan(5 * BatchBytes));
+        bytes.AsSpan(4 * BatchBytes, BatchBytes).Clear();
+        _disk.Files.WriteAll(_disk.PathOf(0), bytes);
+        _disk.DeleteAll(SegmentName.Frames);
+        _disk.Reboot();
+
+        using var reopened = _disk.Open(checkpoint: isKnownAsFlushed ? log.Checkpoint : default);
+
+        Assert.True(isKnownAsFlushed ? reopened.Damage.Contains(new(5)) : reopened.LogEndOffset.Value <= 5);
+    }
+
     [Fact]
     public void The_high_watermark_confirms_the_offset_of_a_last_batch_after_corrupt_bytes()
     {

@@ -1,0 +1,56 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Tests.Unit.Journal.Compaction;
+using ActorBroker.Tests.Unit.Journal.Support;
+
+namespace ActorBroker.Tests.Unit.Journal.Integrity;
+
+/// <summary>A log without its manifest knows only the leader epochs of the batches that it still has.</summary>
+public sealed class LostEpochsTests
+{
+    private static readonly LogConfig Config = new() { CleanupCompact = true, MinCleanableDirtyRatio = 0 };
+
+    private readonly TestDisk _disk = new();
+
+    [Fact]
+    public void A_log_without_any_batch_is_repaired()
+    {
+        using var source = Filled(new());
+        using var filled = Filled(_disk);
+        filled.Close(clean: true);
+        foreach (var suffix in (string[])[SegmentName.Log, SegmentName.Frames]) _disk.Files.Lose(_disk.PathOf(0, suffix));
+        _disk.DeleteManifest();
+        using var log = _disk.Open(Config, filled.Checkpoint with { HighWatermark = filled.LogEndOffset });
+
+        log.RepairFrom(source);
+
+        Assert.Equal(source.Records(), log.Records());
+    }
+
+    [Fact]
+    public void A_compacted_log_is_repaired_from_one_that_still_has_batches_of_earlier_epochs()
+    {
+        using var source = Filled(new());
+        using var filled = Filled(_disk);
+        Assert.True(filled.Compact());
+        filled.Close(clean: true);
+        _disk.Files.FlipBit(_disk.PathOf(0), bit: 8 * 65);
+        _disk.DeleteManifest();
+        using var log = _disk.Open(Config, filled.Checkpoint);
+        log.Scrub();
+
+        log.RepairFrom(source);
+
+        Assert.Equal(source.Records(), log.Records());
+    }
+
+    /// <summary>The log has one key in three epochs, and an empty active segment.</summary>
+    private static PartitionLog Filled(TestDisk disk)
+    {
+        var log = disk.Open(Config);
+        for (var epoch = 0; epoch < 3; epoch++) log.Append(CompactionKit.Batch(("key", $"{epoch}")), epoch);
+        log.Roll(TestBatch.Time);
+        log.Commit();
+        return log;
+    }
+}
