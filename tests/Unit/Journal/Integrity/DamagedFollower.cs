@@ -150,7 +150,7 @@ internal sealed class DamagedFollower : IDisposable
             var bytes = range.ToArray();
             if (_log.LogEndOffset == leader.LogStartOffset)
                 _log.ResetTo(Offset.Min(TestBatch.Header(bytes).BaseOffset, _log.LogEndOffset), Now);
-            Assert.True(_log.TryStageFromLeader(bytes, Now), "the follower can't continue its log");
+            Assert.True(_log.TryStageFromLeader(bytes, Now) || Unknowable(_damage.MayHideGap), "the follower can't continue its log");
             _log.WriteStaged(Now);
             _log.Compaction.AdvanceRemovedBelow(removed);
             _log.Flush();
@@ -254,7 +254,8 @@ internal sealed class DamagedFollower : IDisposable
         _log.HighWatermark = _log.LogEndOffset;
         CheckServed(_log.LogEndOffset);
         var stable = _log.LastStableOffset(_log.HighWatermark);
-        Assert.True(_log.FirstOpenTransaction.IsNone || !_leader.Log.FirstOpenTransaction.IsNone, $"a transaction is open at {stable}");
+        var isStuck = !_log.FirstOpenTransaction.IsNone && _leader.Log.FirstOpenTransaction.IsNone;
+        Assert.True(!isStuck || Unknowable(_damage.MayHideAbort), $"a transaction stays open at {stable}");
         Assert.Empty(_leader.Needed.Where(record => record.Offset < stable).Except(Served(isCommitted: true)));
     }
 

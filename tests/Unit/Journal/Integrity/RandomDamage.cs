@@ -12,6 +12,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
     /// <summary>The lowest bytes of the fields that a batch's CRC doesn't cover.</summary>
     private static readonly int[] HeaderPlaces = [7, 11, 15, 16];
 
+    private readonly HashSet<string> _flipped = [];
     private readonly HashSet<string> _misdirectedTo = [];
     private Dictionary<string, byte[]> _backup = [];
     private bool _hasRolledBack;
@@ -20,7 +21,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
     /// <summary>True if files may be from before a truncation, with no manifest left to show it.</summary>
     public bool MayHideTruncation => _hasRolledBack && _hasHitManifest;
 
-    /// <summary>True if a file was cut after a misdirected write, which may have removed the write's own place.</summary>
+    /// <summary>True if a misdirected write may fit its new place, because the file was cut after it or its offset is corrupt.</summary>
     public bool MayHideGap { get; private set; }
 
     private FaultyFileSystem Files => disk.Files;
@@ -44,6 +45,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
             case 0:
                 at += random.Next(2) == 0 ? random.Next(length) : Math.Min(random.GetItems(HeaderPlaces, 1)[0], length - 1);
                 var bit = random.Next(8);
+                _flipped.Add(path);
                 Files.Overwrite(path, at, [(byte)(bytes[at] ^ (1 << bit))]);
                 return $"bit {bit} of byte {at} of {name} flips";
             case 1:
@@ -54,6 +56,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
                 var old = Files.ReadAll(target);
                 var to = AnyUnit(target, old).At;
                 _misdirectedTo.Add(target);
+                MayHideGap |= _flipped.Contains(path);
                 Files.Overwrite(path, at, new byte[length]);
                 Files.Overwrite(target, to, bytes.AsSpan(at, Math.Min(length, old.Length - to)));
                 return $"{length} bytes at {at} of {name} land at {to} of {Path.GetFileName(target)}";
