@@ -21,6 +21,9 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
     private int _count;
     private int _unreadableBlocks;
 
+    /// <summary>The positions between which the buffer has 0xFF bytes for unreadable blocks, or null.</summary>
+    private (long Start, long End)? _unreadable;
+
     public bool HasUnreadableBlocks => _unreadableBlocks > 0;
 
     /// <summary>Returns the buffered bytes from the position on, which are valid until the next call.</summary>
@@ -38,6 +41,7 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
         var wanted = Math.Max(readsAhead ? ReadAheadAt(position) : 0, atLeast);
         _start = position;
         _count = 0;
+        _unreadable = null;
         _count = Read(_bytes.AsSpan(0, (int)Math.Clamp(end - position, 0, wanted)), position);
         return _bytes.AsSpan(0, _count);
     }
@@ -47,8 +51,8 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
     public ReadOnlySpan<byte> Exactly(long position, int count)
     {
         var bytes = At(position, count)[..count];
-        if (HasUnreadableBlocks) file.Read(_bytes.AsSpan((int)(position - _start), count), position);
-        return bytes;
+        if (!(position < _unreadable?.End && position + count > _unreadable?.Start)) return bytes;
+        return file.Read(_bytes.AsSpan((int)(position - _start), count), position) == count ? bytes : throw new EndOfStreamException();
     }
 
     /// <summary>Computes the CRC of the batch at a position in chunks, because a corrupt length may claim gigabytes.</summary>
@@ -104,6 +108,7 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
             catch (IOException e) when (LogStorageException.IsOfDisk(e) && ++_unreadableBlocks <= MaxUnreadableBlocks)
             {
                 block.Fill(byte.MaxValue);
+                _unreadable = (_unreadable?.Start ?? position + done, position + done + block.Length);
             }
             done += block.Length;
         }

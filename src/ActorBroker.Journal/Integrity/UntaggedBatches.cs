@@ -50,8 +50,8 @@ internal sealed class UntaggedBatches
     /// <inheritdoc cref="BatchWalk.UnverifiedEpochs"/>
     public LeaderEpochs? UnverifiedEpochs { get; init; }
 
-    /// <inheritdoc cref="BatchWalk.DoubtsGapsBelow"/>
-    public Offset DoubtsGapsBelow { get; init; }
+    /// <inheritdoc cref="BatchWalk.TrustedGaps"/>
+    public OffsetRange TrustedGaps { get; init; }
 
     /// <param name="header">A batch whose CRC is right.</param>
     /// <param name="last">The position and the offset at which the last intact batch ends.</param>
@@ -101,7 +101,7 @@ internal sealed class UntaggedBatches
     /// <summary>A misdirected write looks like a gap, but leaves bad bytes in its own place, or a digest that does not
     /// match.</summary>
     private bool MayHaveGapAt(Offset offset) =>
-        _frame.Kind == FrameKind.Unknown && (offset >= DoubtsGapsBelow || (_isUnbroken ??= IsUnbroken()));
+        _frame.Kind == FrameKind.Unknown && (TrustedGaps.Contains(offset) || (_isUnbroken ??= IsUnbroken()));
 
     private bool IsUnbroken()
     {

@@ -1,5 +1,7 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Integrity;
 using ActorBroker.Tests.Unit.Journal.Support;
 
@@ -71,6 +73,33 @@ public sealed class UnframedBatchTests
         using var reopened = _disk.Open(checkpoint: isKnownAsFlushed ? log.Checkpoint : default);
 
         Assert.True(isKnownAsFlushed ? reopened.Damage.Contains(new(5)) : reopened.LogEndOffset.Value <= 5);
+    }
+
+    /// <summary>With <c>write.caching</c>, a follower's gaps are committed long before their frames are written.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_torn_write_casts_no_doubt_on_the_unflushed_gaps_of_a_compacted_log(bool reboots)
+    {
+        var config = new LogConfig { CleanupCompact = true };
+        var log = _disk.Open(config);
+        for (var offset = 0; offset <= 10; offset += 2)
+        {
+            var batch = TestBatch.Of(1);
+            RecordBatchPatch.AssignOffset(batch, new(offset), Epoch.Zero);
+            Assert.True(log.TryStageFromLeader(batch, TestBatch.Time));
+            log.WriteStaged(TestBatch.Time);
+        }
+        log.HighWatermark = new(9);
+        log.Dispose();
+        _disk.Truncate(_disk.PathOf(0), (6 * BatchBytes) - 5);
+        if (reboots) _disk.Reboot();
+
+        using var reopened = _disk.Open(config, log.Checkpoint);
+
+        Assert.Empty(reopened.Corrupt());
+        Assert.Null(reopened.Damage.LostTail);
+        Assert.Equal(5, reopened.ReadAll().Count);
     }
 
     [Fact]
