@@ -81,6 +81,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
                 foreach (var each in AllPaths()) Files.Lose(each);
                 foreach (var (each, saved) in _backup) Files.Restore(each, saved);
                 MayHideAbort |= isOpen;
+                _hasHitManifest |= isOpen; // The log goes on writing, and doesn't know that its manifest is outdated.
                 _hasRolledBack = true;
                 return "the folder is rolled back";
             case 9:
