@@ -36,7 +36,7 @@ internal sealed class FrameFile
     /// <summary>True if the last frame takes no further batch, so that a torn write can't destroy it.</summary>
     private bool _isLastFinal = true;
 
-    /// <summary>True if an unflushed frame has a gap in its offsets, which the batches alone could not confirm.</summary>
+    /// <summary>True if an unflushed frame has a gap or a hole, which the batches alone could not confirm.</summary>
     private bool _hasGap;
     private volatile bool _isDamaged;
     private bool _lacksLabel;
@@ -139,6 +139,7 @@ internal sealed class FrameFile
         _last.End += bytes;
         _last.To = to;
         _last.Aborts += aborts;
+        _hasGap = true;
     }
 
     /// <summary>Records that the segment ends within a gap that compaction has left.</summary>

@@ -33,7 +33,7 @@ internal sealed class UntaggedBatches
     /// <summary>The places where the offsets go back, or null until a batch has followed a gap. There usually are none.</summary>
     private List<(long Position, Offset Offset)>? _setbacks;
 
-    /// <summary>True if the whole file consists of batches. It is null until a batch has followed a gap.</summary>
+    /// <summary>True if the whole file consists of batches with ascending offsets. It is null until a batch has followed a gap.</summary>
     private bool? _isUnbroken;
 
     public UntaggedBatches(ChunkReader chunk, in Frame frame, LeaderEpochs epochs, IReadOnlyList<Offset> knownEnds)
@@ -62,6 +62,7 @@ internal sealed class UntaggedBatches
         var continues = last == (position, header.BaseOffset);
         if (!continues && last.Position == position && !MayHaveGapAt(last.Offset)) return false;
         var end = position + header.TotalBytes;
+        if (_frame.Kind == FrameKind.Summary && end == _frame.End && header.NextOffset < _frame.To) return false;
         var successor = HeaderAt(end);
         if (!ConfirmsEpoch(header, successor) || header.NextOffset > _frame.To
             || header.BaseOffset != (_afterIncomplete ?? header.BaseOffset))
@@ -106,7 +107,8 @@ internal sealed class UntaggedBatches
     private bool IsUnbroken()
     {
         var position = 0L;
-        while (HeaderAt(position) is { } header) position += header.TotalBytes;
+        for (var next = Offset.Zero; HeaderAt(position) is { } header && header.BaseOffset >= next; next = header.NextOffset)
+            position += header.TotalBytes;
         return position == _frame.End;
     }
 

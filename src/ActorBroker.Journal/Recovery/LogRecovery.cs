@@ -104,11 +104,13 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
     {
         var listed = manifest.Segments.ToDictionary(segment => segment.Id.BaseOffset);
         var last = manifest.Segments.Count > 0 ? manifest.Segments[^1].Id.BaseOffset : Offset.None;
-        var later = WrittenAfter(manifest, last);
+        var complete = CompleteReplacements(manifest);
+        // A replacement that covers offsets of the manifest's active segment shows that the manifest is outdated.
+        var isOutdated = complete.Values.Any(mark => mark.End > last);
         foreach (var id in _folder.Segments)
         {
             var isNewer = listed.TryGetValue(id.BaseOffset, out var other)
-                ? id.Serial > other.Id.Serial && (!_folder.Has(other.Id) || later.Contains(id))
+                ? id.Serial > other.Id.Serial && (!_folder.Has(other.Id) || Replaces(id, other.Id))
                 : id.BaseOffset > last && (_folder.Find(id, SegmentName.Log) is not null || _folder.BytesOf(id, SegmentName.Frames) > 0);
             if (isNewer) listed[id.BaseOffset] = new(id, null);
         }
@@ -125,22 +127,27 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             _unsealed.Add(segment);
             if (_folder.BytesOf(id, SegmentName.Frames) is > 0 and var bytes) _mark = segment.Frames.Load(bytes) ?? _mark;
         }
+
+        // The old segment has a later mark if it was truncated and written again.
+        bool Replaces(SegmentId id, SegmentId old) => complete.TryGetValue(id, out var mark)
+            && (_folder.Find(old, SegmentName.Log) is null || (isOutdated && !(MarkOf(old)?.Truncations > mark.Truncations)));
     }
 
-    /// <summary>Returns the complete, unlisted segments of compactions and repairs, if one of them shows that the manifest is outdated: it
-    /// covers offsets that were still in the active segment.</summary>
-    private List<SegmentId> WrittenAfter(Manifest manifest, Offset activeBase)
+    /// <summary>Returns the unlisted segments that a compaction or a repair has finished since the manifest's last truncation.</summary>
+    private Dictionary<SegmentId, FlushedMark> CompleteReplacements(Manifest manifest)
     {
-        if (activeBase.IsNone || _folder.HighestSerial == 0) return [];
-        List<(SegmentId Id, Offset End)> complete = [];
+        Dictionary<SegmentId, FlushedMark> complete = [];
+        if (_folder.HighestSerial == 0) return complete;
         foreach (var id in _folder.Segments.Where(id => id.Serial > 0).Except(manifest.Segments.Select(listed => listed.Id)))
-        {
-            if (_folder.Find(id, SegmentName.Log) is null || _folder.Find(id, SegmentName.Frames) is null) continue;
-            using var segment = LogSegment.Empty(place, id, nowMs);
-            if (segment.Frames.Load(fileBytes: 0) is { } mark && mark.Truncations >= manifest.Checkpoint.Truncations)
-                complete.Add((id, mark.End));
-        }
-        return complete.Exists(each => each.End > activeBase) ? complete.ConvertAll(each => each.Id) : [];
+            if (MarkOf(id) is { } mark && mark.Truncations >= manifest.Checkpoint.Truncations) complete[id] = mark;
+        return complete;
+    }
+
+    private FlushedMark? MarkOf(SegmentId id)
+    {
+        if (_folder.Find(id, SegmentName.Log) is null || _folder.Find(id, SegmentName.Frames) is null) return null;
+        using var segment = LogSegment.Empty(place, id, nowMs);
+        return segment.Frames.Load(fileBytes: 0);
     }
 
     /// <summary>Combines the three records of the log's offsets. A record from before the manifest's last truncation is void.</summary>

@@ -1,6 +1,8 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Recovery;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -59,8 +61,10 @@ internal sealed class DamagedFollower : IDisposable
             for (var steps = 1 + _random.Next(15); steps > 0; steps--) Work();
             Fetch();
             if (_random.Next(3) > 0) _checkpoint = _log.Checkpoint;
-            if (_random.Next(3) == 0) DamageWhileOpen();
-            Restart(faults: _random.Next(4));
+            var isDamaged = _random.Next(3) == 0;
+            if (isDamaged) DamageWhileOpen();
+            else if (_random.Next(2) == 0) WorkWithFailures();
+            Restart(faults: _random.Next(4), knowsDamage: !isDamaged);
             if (_random.Next(3) == 0) CutPowerWhileHealing();
             if (round == Rounds && _random.Next(2) == 0)
             {
@@ -70,7 +74,7 @@ internal sealed class DamagedFollower : IDisposable
             Heal();
             CheckHealed();
             if (_random.Next(2) == 0) continue;
-            Restart(faults: 0);
+            Restart(faults: 0, knowsDamage: true);
             Assert.Null(_log.Damage.LostTail);
             CheckHealed();
         }
@@ -186,15 +190,45 @@ internal sealed class DamagedFollower : IDisposable
         }
     }
 
-    private void Restart(int faults)
+    /// <summary>Other processes use some files, or the disk is full. That leaves files which the log could not rename or remove.</summary>
+    private void WorkWithFailures()
     {
+        var suffix = _random.GetItems([SegmentName.Log, SegmentName.Frames, SegmentName.Producers, ".1", ""], 1)[0];
+        var isDiskFull = _random.Next(3) == 0;
+        var calls = _random.Next(30);
+        _disk.Files.FailRename = _ => isDiskFull && calls < 0;
+        _disk.Files.Fault = path => path.EndsWith(suffix, StringComparison.Ordinal) && calls-- <= 0 && !isDiskFull && _random.Next(3) == 0
+            ? SharingViolations.InUse(path)
+            : null;
+        for (var steps = 1 + _random.Next(6); steps > 0 && !_log.IsOffline; steps--)
+            if (Record.Exception(Work) is { } failure) Note(Assert.IsAssignableFrom<IOException>(failure).Message);
+        _disk.Files.Fault = null;
+        _disk.Files.FailRename = null;
+        _checkpoint = _log.Checkpoint;
+    }
+
+    /// <param name="knowsDamage">False if files may have been damaged while the log was open.</param>
+    private void Restart(int faults, bool knowsDamage)
+    {
+        var served = knowsDamage && !_log.IsOffline ? Served(isCommitted: false) : [];
+        var homes = served.ToDictionary(record => record, record => _log.Segments.Of(record.Offset));
         var stop = _random.GetItems(Enum.GetValues<Stop>(), 1)[0];
-        _log.Close(clean: stop == Stop.Clean);
+        if (Record.Exception(() => _log.Close(clean: stop == Stop.Clean)) is { } failure) Assert.IsAssignableFrom<IOException>(failure);
+        _log.Dispose();
         if (stop >= Stop.PowerCut) _disk.Files.CutPower(stop == Stop.PowerCut ? null : _random);
         Note($"{stop}");
-        History.Add(string.Join(' ', _disk.Names(suffix: "")));
+        History.Add(string.Join(' ', _disk.Names()));
+        var files = _damage.Copy();
         for (; faults > 0; faults--) History.Add(_damage.Inflict(isOpen: false));
-        Open(_checkpoint.HighWatermark);
+        var intact = _damage.Copy().Where(file => files.GetValueOrDefault(file.Key)?.SequenceEqual(file.Value) == true)
+            .Select(file => file.Key).Where(path => _disk.Files.UnreadableRangeOf(path) is null).ToHashSet();
+        var promised = _checkpoint.HighWatermark;
+        Open(promised);
+        var discarded = served.FindAll(record => record.Offset < promised && intact.Contains(homes[record].Path)
+            && record.Offset >= _log.LogStartOffset && (_log.Damage.Contains(record.Offset) || record.Offset >= _log.LogEndOffset));
+        // Without a manifest and a frame, nothing confirms the epoch of a segment's last batch. Old frames contradict the batches.
+        if (_damage.HasHitManifest) discarded.RemoveAll(record => record.Offset + ModelLeader.MaxRecords >= homes[record].EndOffset);
+        Assert.True(discarded.Count == 0 || _damage.HasOldFrames, $"discarded from intact segments: {string.Join(',', discarded)}");
     }
 
     private void CutPowerWhileHealing()
@@ -290,7 +324,8 @@ internal sealed class DamagedFollower : IDisposable
         Assert.All(found, record => Assert.True(_leader.HasWritten(record), $"{record} was never committed"));
         CheckCommitted(found);
         var readable = new OffsetRange(_log.LogStartOffset, _log.LastStableOffset(_log.HighWatermark));
-        Assert.Empty(_leader.Needed.Where(record => record.Key == key && readable.Contains(record.Offset)).Except(found));
+        var missing = _leader.Needed.Where(record => record.Key == key && readable.Contains(record.Offset)).Except(found).ToList();
+        Assert.True(missing.Count == 0 || Unknowable(_damage.MayHideAbort), $"the key lacks {string.Join(',', missing)}");
     }
 
     private void CheckCommitted(List<KeyedRecord> served)

@@ -10,6 +10,7 @@ namespace ActorBroker.Tests.Unit.Journal.Integrity;
 internal sealed class ModelLeader(LogConfig config, Random random) : IDisposable
 {
     public const int Keys = 8;
+    public const int MaxRecords = 2;
 
     private readonly List<KeyedRecord> _records = [];
     private readonly HashSet<Offset> _aborted = [];
@@ -48,7 +49,7 @@ internal sealed class ModelLeader(LogConfig config, Random random) : IDisposable
             if (type == ControlRecordType.Abort) _aborted.UnionWith(ended);
             Log.Append(new ControlRecord(type, 0).ToBatch(TestBatch.Time, producer, producerEpoch: 0), Epoch);
         }
-        else AppendRecords(producer, random.Next(5) == 0 ? 2 : 1);
+        else AppendRecords(producer, random.Next(5) == 0 ? MaxRecords : 1);
         Log.Commit();
     }
 

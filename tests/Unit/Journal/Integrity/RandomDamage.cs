@@ -16,10 +16,13 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
     private readonly HashSet<string> _misdirectedTo = [];
     private Dictionary<string, byte[]> _backup = [];
     private bool _hasRolledBack;
-    private bool _hasHitManifest;
+
+    public bool HasHitManifest { get; private set; }
+
+    public bool HasOldFrames { get; private set; }
 
     /// <summary>True if files may be from before a truncation, with no manifest left to show it.</summary>
-    public bool MayHideTruncation => _hasRolledBack && _hasHitManifest;
+    public bool MayHideTruncation => _hasRolledBack && HasHitManifest;
 
     /// <summary>True if a misdirected write may fit its new place, because the file was cut after it or its offset is corrupt.</summary>
     public bool MayHideGap { get; private set; }
@@ -30,7 +33,10 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
     /// the reverse.</summary>
     public bool MayHideAbort { get; private set; }
 
-    public void TakeBackup() => _backup = AllPaths().ToDictionary(path => path, Files.ReadAll);
+    /// <summary>Returns the contents of all files.</summary>
+    public Dictionary<string, byte[]> Copy() => AllPaths().ToDictionary(path => path, Files.ReadAll);
+
+    public void TakeBackup() => _backup = Copy();
 
     /// <returns>What was done.</returns>
     public string Inflict(bool isOpen)
@@ -39,7 +45,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
         var bytes = Files.ReadAll(path);
         var (at, length) = AnyUnit(path, bytes);
         var name = Path.GetFileName(path);
-        _hasHitManifest |= name.StartsWith(ManifestFile.Name, StringComparison.Ordinal);
+        HasHitManifest |= name.StartsWith(ManifestFile.Name, StringComparison.Ordinal);
         switch (random.Next(10))
         {
             case 0:
@@ -56,6 +62,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
                 var old = Files.ReadAll(target);
                 var to = AnyUnit(target, old).At;
                 _misdirectedTo.Add(target);
+                HasHitManifest |= Path.GetFileName(target).StartsWith(ManifestFile.Name, StringComparison.Ordinal);
                 MayHideGap |= _flipped.Contains(path);
                 Files.Overwrite(path, at, new byte[length]);
                 Files.Overwrite(target, to, bytes.AsSpan(at, Math.Min(length, old.Length - to)));
@@ -74,6 +81,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
                 return $"{stem}.* are lost";
             case 7 when _backup.TryGetValue(path, out var earlier):
                 Files.Restore(path, earlier);
+                HasOldFrames |= Path.GetExtension(path) is SegmentName.Frames;
                 MayHideAbort |= Path.GetExtension(path) is SegmentName.Aborts or SegmentName.Producers;
                 _hasRolledBack = true;
                 return $"{name} is rolled back";
@@ -81,7 +89,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
                 foreach (var each in AllPaths()) Files.Lose(each);
                 foreach (var (each, saved) in _backup) Files.Restore(each, saved);
                 MayHideAbort |= isOpen;
-                _hasHitManifest |= isOpen; // The log goes on writing, and doesn't know that its manifest is outdated.
+                HasHitManifest |= isOpen; // The log goes on writing, and doesn't know that its manifest is outdated.
                 _hasRolledBack = true;
                 return "the folder is rolled back";
             case 9:
@@ -98,10 +106,11 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
     private string? AnyFile()
     {
         var all = AllPaths().FindAll(path => Files.ReadAll(path).Length > 0);
-        var paths = random.Next(3) switch
+        var paths = random.Next(4) switch
         {
             0 => all.FindAll(IsSegment),
             1 => [.. all.Where(IsSegment).TakeLast(1)],
+            2 => all.FindAll(path => Path.GetExtension(path) is ".1" or ".2" or SegmentName.Frames),
             _ => all,
         };
         return paths.Count == 0 ? null : paths[random.Next(paths.Count)];

@@ -2,6 +2,7 @@ using ActorBroker.Journal;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Integrity;
 using ActorBroker.Tests.Unit.Journal.Support;
 
@@ -73,6 +74,26 @@ public sealed class UnframedBatchTests
         using var reopened = _disk.Open(checkpoint: isKnownAsFlushed ? log.Checkpoint : default);
 
         Assert.True(isKnownAsFlushed ? reopened.Damage.Contains(new(5)) : reopened.LogEndOffset.Value <= 5);
+    }
+
+    [Fact]
+    public void A_write_that_lands_just_before_the_first_intact_frame_leaves_no_silent_gap()
+    {
+        var log = _disk.Open();
+        log.AppendMany(20);
+        log.Roll(TestBatch.Time);
+        log.Commit();
+        log.Close(clean: true);
+        var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
+        bytes.AsSpan(3 * BatchBytes, 2 * BatchBytes).CopyTo(bytes.AsSpan(14 * BatchBytes));
+        bytes.AsSpan(3 * BatchBytes, 2 * BatchBytes).Clear();
+        _disk.Files.WriteAll(_disk.PathOf(0), bytes);
+        _disk.DeleteAll(SegmentName.Frames);
+
+        using var reopened = _disk.Open(checkpoint: log.Checkpoint);
+        reopened.Scrub();
+
+        Assert.True(reopened.Damage.Contains(new(14)) && reopened.Damage.Contains(new(15)), string.Join(',', reopened.Corrupt()));
     }
 
     /// <summary>With <c>write.caching</c>, a follower's gaps are committed long before their frames are written.</summary>

@@ -5,8 +5,8 @@ using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Integrity;
 
-/// <summary>A log without its manifest knows only the leader epochs of the batches that it still has.</summary>
-public sealed class LostEpochsTests
+/// <summary>A log without its manifest knows only the segments and the leader epochs that its other files show.</summary>
+public sealed class LostManifestTests
 {
     private static readonly LogConfig Config = new() { CleanupCompact = true, MinCleanableDirtyRatio = 0 };
 
@@ -40,6 +40,28 @@ public sealed class LostEpochsTests
         log.Scrub();
 
         log.RepairFrom(source);
+
+        Assert.Equal(source.Records(), log.Records());
+    }
+
+    /// <summary>The old files keep their names if another process uses them, or if the power fails before the folder is flushed.</summary>
+    [Theory]
+    [InlineData(SegmentName.Log)]
+    [InlineData(SegmentName.Frames)]
+    public void A_repaired_segment_takes_precedence_over_what_is_left_of_the_corrupt_one(string suffix)
+    {
+        using var source = Filled(new());
+        using var repaired = Filled(_disk);
+        _disk.Files.FlipBit(_disk.PathOf(0), bit: 8 * 65);
+        var path = _disk.PathOf(0, suffix);
+        var leftover = _disk.Files.ReadAll(path);
+        repaired.Scrub();
+        repaired.RepairFrom(source);
+        repaired.Close(clean: true);
+        _disk.Files.Restore(path, leftover);
+        _disk.DeleteManifest();
+
+        using var log = _disk.Open(Config, repaired.Checkpoint);
 
         Assert.Equal(source.Records(), log.Records());
     }
