@@ -21,10 +21,11 @@ internal static partial class Regressions
         ledger.Write(current, BatchAt(offset: 1, epoch: 1));
         ledger.Commit(current, new(1), highWatermark: new(2), () => []);
 
-        Assert.Equal(new(1), ledger.AgreedEnd(stale, logEnd: new(2), () => [shared]));
+        Assert.Equal(new(1), ledger.AgreedEnd(stale, logStart: Offset.Zero, logEnd: new(2), () => [shared]));
+        Assert.Equal(new(2), ledger.AgreedEnd(stale, logStart: new(2), logEnd: new(2), () => []));
 
         ledger.Write(stale, BatchAt(offset: 1, epoch: 1));
-        Assert.Equal(new(2), ledger.AgreedEnd(stale, logEnd: new(2), () => [shared]));
+        Assert.Equal(new(2), ledger.AgreedEnd(stale, logStart: Offset.Zero, logEnd: new(2), () => [shared]));
     }
 
     public static void Only_a_compacted_log_may_have_an_abort_marker_that_a_repair_has_written_again()

@@ -133,7 +133,7 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
 
     /// <summary>Returns the first offset at which a new leader's log is not the committed one, or <see cref="End"/>.</summary>
     /// <inheritdoc cref="Commit(BrokerId, Epoch, Offset, Func{HashSet{WrittenBatch}})" path="/param"/>
-    public Offset AgreedEnd(BrokerId leader, Offset logEnd, Func<HashSet<WrittenBatch>> stored)
+    public Offset AgreedEnd(BrokerId leader, Offset logStart, Offset logEnd, Func<HashSet<WrittenBatch>> stored)
     {
         var end = Offset.Min(End, logEnd);
         var rivals = _others.FindAll(
@@ -145,9 +145,9 @@ internal sealed class PartitionLedger(TopicPartition partition, Func<Offset> del
         return rivals.Where(batch => onDisk.Contains(batch) || IsCorruptInLog(batch)).Select(batch => batch.Header.BaseOffset)
             .Where(offset => offset > lastShared).Aggregate(end, Offset.Min);
 
-        // A damaged batch keeps its offsets until the broker writes over them.
+        // A damaged batch keeps its offsets until the broker deletes them or writes over them.
         bool IsCorruptInLog(WrittenBatch rival) => rival.Copies.LostBy.Contains(leader) && !rival.IsGivenUp && !IsDeleted(rival)
-            && !_committed.Exists(other =>
+            && rival.Header.NextOffset > logStart && !_committed.Exists(other =>
                 other.Header.NextOffset > rival.Header.BaseOffset && other.Writers.GetValueOrDefault(leader) > rival.Writers[leader]);
     }
 

@@ -283,7 +283,7 @@ internal sealed class StorageOracle
         if (led.Epoch > ledger.LedIn) ledger.LedIn = led.Epoch;
         // A broker with old metadata may take a role that it has already lost.
         if (led.Epoch <= ledger.RewoundIn || (ledger.Committed is [.., var last] && led.Epoch <= last.CommittedIn)) return true;
-        var end = ledger.AgreedEnd(broker.Id, led.LogEnd, () => CopyCensus.Stored(ledger, broker));
+        var end = ledger.AgreedEnd(broker.Id, replica.LogStart, led.LogEnd, () => CopyCensus.Stored(ledger, broker));
         if (end == ledger.End) return true;
         Census(partition, CensusCause.Brokers);
         var violation = judge.Rewinds(broker.Id, led.Epoch, end);
