@@ -58,8 +58,9 @@ internal sealed class BatchWalk : IDisposable
     /// that epoch. Null if the log's own epochs should be complete.</summary>
     public LeaderEpochs? UnverifiedEpochs { get; init; }
 
-    /// <summary>Among bytes without frames, a gap that begins elsewhere counts as corruption if the file has bad bytes.</summary>
-    public OffsetRange TrustedGaps { get; set; } = new(Offset.Zero, new(long.MaxValue));
+    /// <summary>If set, a gap without a frame counts as corruption when the file has bad bytes. A gap is flushed with its frame, so only
+    /// one from this offset on may be followed by a torn write.</summary>
+    public Offset? FlushedEnd { get; set; }
 
     /// <summary>The frame of the current batch.</summary>
     public ref readonly Frame Frame => ref _frames.Current;
@@ -167,7 +168,7 @@ internal sealed class BatchWalk : IDisposable
         _tag = 0;
         _mayBeReplaced = Frame.Kind == FrameKind.Batches && Frame.Epoch < _epochs.At(Frame.To + -1);
         _untagged = Frame.Kind is FrameKind.Summary or FrameKind.Unknown
-            ? new(_chunk, Frame, _epochs, KnownEnds) { UnverifiedEpochs = UnverifiedEpochs, TrustedGaps = TrustedGaps }
+            ? new(_chunk, Frame, _epochs, KnownEnds) { UnverifiedEpochs = UnverifiedEpochs, FlushedEnd = FlushedEnd }
             : null;
         return true;
     }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Frames;
 using ActorBroker.Protocol;
@@ -33,8 +34,8 @@ internal sealed class UntaggedBatches
     /// <summary>The places where the offsets go back, or null until a batch has followed a gap. There usually are none.</summary>
     private List<(long Position, Offset Offset)>? _setbacks;
 
-    /// <summary>True if the whole file consists of batches with ascending offsets. It is null until a batch has followed a gap.</summary>
-    private bool? _isUnbroken;
+    /// <summary>The offset from which the file's bytes allow gaps, or null until a batch has followed one.</summary>
+    private Offset? _gapsFrom;
 
     public UntaggedBatches(ChunkReader chunk, in Frame frame, LeaderEpochs epochs, IReadOnlyList<Offset> knownEnds)
     {
@@ -50,8 +51,8 @@ internal sealed class UntaggedBatches
     /// <inheritdoc cref="BatchWalk.UnverifiedEpochs"/>
     public LeaderEpochs? UnverifiedEpochs { get; init; }
 
-    /// <inheritdoc cref="BatchWalk.TrustedGaps"/>
-    public OffsetRange TrustedGaps { get; init; }
+    /// <inheritdoc cref="BatchWalk.FlushedEnd"/>
+    public Offset? FlushedEnd { get; init; }
 
     /// <param name="header">A batch whose CRC is right.</param>
     /// <param name="last">The position and the offset at which the last intact batch ends.</param>
@@ -102,14 +103,19 @@ internal sealed class UntaggedBatches
     /// <summary>A misdirected write looks like a gap, but leaves bad bytes in its own place, or a digest that does not
     /// match.</summary>
     private bool MayHaveGapAt(Offset offset) =>
-        _frame.Kind == FrameKind.Unknown && (TrustedGaps.Contains(offset) || (_isUnbroken ??= IsUnbroken()));
+        _frame.Kind == FrameKind.Unknown && (FlushedEnd is not { } flushed || offset >= (_gapsFrom ??= FindGapsFrom(flushed)));
 
-    private bool IsUnbroken()
+    private Offset FindGapsFrom(Offset flushed)
     {
         var position = 0L;
-        for (var next = Offset.Zero; HeaderAt(position) is { } header && header.BaseOffset >= next; next = header.NextOffset)
-            position += header.TotalBytes;
-        return position == _frame.End;
+        var next = Offset.Zero;
+        for (; HeaderAt(position) is { } header && header.BaseOffset >= next; next = header.NextOffset) position += header.TotalBytes;
+        if (position == _frame.End) return Offset.Zero;
+        var rest = _chunk.At(position, RecordBatchHeader.SizeBytes);
+        var isTorn = RecordBatchHeader.TryRead(rest, out var cut)
+            ? cut.Fits(int.MaxValue) && cut.BaseOffset >= next
+            : rest.Length < sizeof(long) || BinaryPrimitives.ReadInt64BigEndian(rest) >= next.Value;
+        return isTorn ? flushed : new(long.MaxValue);
     }
 
     private List<(long Position, Offset Offset)> FindSetbacks(long position)

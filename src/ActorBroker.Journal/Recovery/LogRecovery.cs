@@ -250,10 +250,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
         try
         {
             using var walk = BatchWalk.Unframed(file, frames.View.Last, nextBase, _epochs, [_known.Flushed, _known.HighWatermark]);
-            // A segment that compaction may have rewritten has too many gaps to doubt. In any other, a gap is flushed with its frame. A torn
-            // write may follow those that weren't, but after a reboot only the committed ones must be kept.
-            if (!config.IsCompacted || (segment.Id.Serial == 0 && nextBase is null))
-                walk.TrustedGaps = new(config.IsCompacted ? _known.Flushed : DurableEnd, _isSameBoot ? new(long.MaxValue) : DurableEnd);
+            // A segment that compaction may have rewritten has too many gaps to doubt.
+            if (!config.IsCompacted || (segment.Id.Serial == 0 && nextBase is null)) walk.FlushedEnd = _known.Flushed;
             while (true)
             {
                 var isFound = walk.MoveNext();

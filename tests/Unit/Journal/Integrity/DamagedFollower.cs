@@ -35,7 +35,7 @@ internal sealed class DamagedFollower : IDisposable
             MinCleanableDirtyRatio = 0,
             DeleteRetentionMs = 0,
             HasKeyIndex = random.Next(2) == 0,
-            FlushMessages = 1,
+            FlushMessages = random.Next(3) == 0 ? long.MaxValue : 1,
             RetentionMs = -1,
             IsReplicated = true,
         };
@@ -75,7 +75,8 @@ internal sealed class DamagedFollower : IDisposable
             CheckHealed();
             if (_random.Next(2) == 0) continue;
             Restart(faults: 0, knowsDamage: true);
-            Assert.Null(_log.Damage.LostTail);
+            if (_config.HasFlushRule && !_damage.HasHitManifest) Assert.Null(_log.Damage.LostTail);
+            else Heal();
             CheckHealed();
         }
     }
@@ -157,9 +158,10 @@ internal sealed class DamagedFollower : IDisposable
             Assert.True(_log.TryStageFromLeader(bytes, Now) || Unknowable(_damage.MayHideGap), "the follower can't continue its log");
             _log.WriteStaged(Now);
             _log.Compaction.AdvanceRemovedBelow(removed);
-            _log.Flush();
+            if (_log.Flushes.IsDue(Now)) _log.Flush();
         }
-        _log.Commit();
+        if (_log.Flushes.IsDue(Now)) _log.Flush();
+        _log.HighWatermark = _log.LogEndOffset;
         _log.AdvanceLogStart(leader.LogStartOffset, Now);
     }
 
@@ -211,8 +213,10 @@ internal sealed class DamagedFollower : IDisposable
     private void Restart(int faults, bool knowsDamage)
     {
         var served = knowsDamage && !_log.IsOffline ? Served(isCommitted: false) : [];
-        var homes = served.ToDictionary(record => record, record => _log.Segments.Of(record.Offset));
         var stop = _random.GetItems(Enum.GetValues<Stop>(), 1)[0];
+        var kept = stop >= Stop.PowerCut ? _log.RecoveryPoint : _log.LogEndOffset;
+        served.RemoveAll(record => record.Offset >= kept);
+        var homes = served.ToDictionary(record => record, record => _log.Segments.Of(record.Offset));
         if (Record.Exception(() => _log.Close(clean: stop == Stop.Clean)) is { } failure) Assert.IsAssignableFrom<IOException>(failure);
         _log.Dispose();
         if (stop >= Stop.PowerCut) _disk.Files.CutPower(stop == Stop.PowerCut ? null : _random);
@@ -226,9 +230,13 @@ internal sealed class DamagedFollower : IDisposable
         Open(promised);
         var discarded = served.FindAll(record => record.Offset < promised && intact.Contains(homes[record].Path)
             && record.Offset >= _log.LogStartOffset && (_log.Damage.Contains(record.Offset) || record.Offset >= _log.LogEndOffset));
-        // Without a manifest and a frame, nothing confirms the epoch of a segment's last batch. Old frames contradict the batches.
-        if (_damage.HasHitManifest) discarded.RemoveAll(record => record.Offset + ModelLeader.MaxRecords >= homes[record].EndOffset);
-        Assert.True(discarded.Count == 0 || _damage.HasOldFrames, $"discarded from intact segments: {string.Join(',', discarded)}");
+        // Without a manifest and a frame, nothing confirms the epoch of a segment's last batch. Old frames or epochs contradict it.
+        if (_damage.HasHitManifest)
+            discarded.RemoveAll(record => record.Offset + ModelLeader.MaxRecords >= Offset.Min(homes[record].EndOffset, kept)
+                || !intact.Contains(homes[record].Frames.Shared.Path));
+        Assert.True(
+            discarded.Count == 0 || _damage.HasOldFrames || _damage.MayHideTruncation,
+            $"discarded from intact segments: {string.Join(',', discarded.Select(record => record.Offset))}");
     }
 
     private void CutPowerWhileHealing()
@@ -290,13 +298,14 @@ internal sealed class DamagedFollower : IDisposable
         var stable = _log.LastStableOffset(_log.HighWatermark);
         var isStuck = !_log.FirstOpenTransaction.IsNone && _leader.Log.FirstOpenTransaction.IsNone;
         Assert.True(!isStuck || Unknowable(_damage.MayHideAbort), $"a transaction stays open at {stable}");
-        Assert.Empty(_leader.Needed.Where(record => record.Offset < stable).Except(Served(isCommitted: true)));
+        var hidden = _leader.Needed.Where(record => record.Offset < stable).Except(Served(isCommitted: true)).ToList();
+        Assert.True(hidden.Count == 0 || Unknowable(_damage.MayHideAbort), $"hidden as aborted: {string.Join(',', hidden)}");
     }
 
     private void CheckIntact()
     {
         _log.Scrub();
-        Assert.Empty(_log.Corrupt());
+        Assert.True(_log.Corrupt() is [] || Unknowable(_damage.HasHitManifest), $"corrupt: {string.Join(',', _log.Corrupt())}");
         Assert.False(_log.Damage.IsStale, "the aborted transactions are not rebuilt");
     }
 
