@@ -20,7 +20,8 @@ namespace ActorBroker.Journal.Recovery;
 /// any      missing   before the durable end, at the very end  truncate, and report the lost tail
 /// any      bad       after the durable end                    truncate: the write was torn
 /// </code>
-/// Only the batches from the flushed end on are read. Readers and the scrubber apply the first three rows to the others.
+/// Only the batches from the flushed end on are read, unless a gap has no frame. Readers and the scrubber apply the first three rows to the
+/// others.
 /// </remarks>
 internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoint checkpoint, long nowMs, ILogger logger)
 {
@@ -72,6 +73,10 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             ForeignSegments.MoveOut(place, foreign.ConvertAll(segment => segment.Id), logger);
             return new LogRecovery(place, config, checkpoint, nowMs, logger).Run();
         }
+        // A repair that the manifest has missed may have copied less compacted batches, and further records of transactions.
+        var unlisted = _segments.Find(segment => segment.Id.Serial > 0 && _unsealed.Contains(segment)
+            && saved?.Segments.All(listed => listed.Id != segment.Id) == true)?.BaseOffset;
+        if (unlisted is { } replaced) _damage.MarkStale(replaced);
         _known = Evidence(saved);
         if (_segments.Count == 0) _segments.Add(LogSegment.Empty(place, new(_known.LogStart), nowMs));
         _damage.KeepOnly(new(_known.LogStart, new(long.MaxValue)));
@@ -92,7 +97,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, LogCheckpoin
             HighWatermark = checkpoint.Truncations > Math.Max(manifest.Checkpoint.Truncations, _mark?.Truncations ?? 0)
                 ? Offset.Min(manifest.Checkpoint.HighWatermark, checkpoint.HighWatermark)
                 : _known.HighWatermark,
-            CleanedUpTo = manifest.CleanedUpTo,
+            CleanedUpTo = Offset.Min(manifest.CleanedUpTo, unlisted ?? manifest.CleanedUpTo),
             ExpiredBelow = manifest.ExpiredBelow,
             IsSameBoot = _isSameBoot,
         };

@@ -1,5 +1,7 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
 
@@ -64,6 +66,29 @@ public sealed class LostManifestTests
         using var log = _disk.Open(Config, repaired.Checkpoint);
 
         Assert.Equal(source.Records(), log.Records());
+    }
+
+    /// <summary>The copied batches may be less compacted. If the cleaner skipped them, a value would outlive its tombstone.</summary>
+    [Fact]
+    public void A_repair_that_the_manifest_has_missed_is_compacted_again()
+    {
+        using var source = Filled(new());
+        using var filled = Filled(_disk);
+        Assert.True(filled.Compact());
+        filled.Close(clean: true);
+        _disk.Files.Lose(_disk.PathOf(0));
+        using (var killed = _disk.Open(Config, filled.Checkpoint))
+        {
+            killed.PrepareRepair(killed.Damage.Ranges[0], TestBatch.Time);
+            using var repair = new SegmentRepair(killed, Offset.Zero, TestBatch.Time) { IsOfLog = true };
+            while (!repair.IsDone) TestRepairs.Advance(repair, source);
+        }
+        using var log = _disk.Open(Config, filled.Checkpoint);
+        log.Commit();
+
+        log.Compact();
+
+        Assert.Equal("2", Assert.Single(log.Records()).Value);
     }
 
     /// <summary>The log has one key in three epochs, and an empty active segment.</summary>

@@ -51,7 +51,7 @@ internal static class TestRepairs
         file.Flush();
     }
 
-    private static void Advance(SegmentRepair repair, PartitionLog other)
+    public static void Advance(SegmentRepair repair, PartitionLog other)
     {
         if (repair.Needed is not { } needed) repair.Continue();
         else if (other.Damage.FirstFrom(needed.From) is { } lacking && lacking.Contains(needed.From)) repair.Leave(lacking.To);
