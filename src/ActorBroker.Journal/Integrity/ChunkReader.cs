@@ -46,7 +46,7 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
         return _bytes.AsSpan(0, _count);
     }
 
-    /// <summary>Returns bytes that the caller has verified. A block may have failed since then, and must not appear as 0xFF bytes.</summary>
+    /// <summary>Returns bytes that the caller has verified. A block that has failed since then must not appear as 0xFF bytes.</summary>
     /// <exception cref="IOException">The disk can't read the bytes.</exception>
     public ReadOnlySpan<byte> Exactly(long position, int count)
     {
