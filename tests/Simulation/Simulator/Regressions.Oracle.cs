@@ -1,3 +1,4 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
@@ -47,6 +48,28 @@ internal static partial class Regressions
 
         RawBatch Rewritten(ControlRecordType type, long producerId) =>
             RawBatch.At(EmptyBatches.Marker(type, producerId, 0, Offset.Zero, epochs), 0)!;
+    }
+
+    public static void A_report_may_begin_late_only_behind_records_that_a_rollback_has_brought_back()
+    {
+        Assert.Null(Unreported(isRolledBack: true));
+        Assert.NotNull(Unreported(isRolledBack: false));
+
+        static string? Unreported(bool isRolledBack)
+        {
+            BrokerId leader = new(1);
+            var ledger = new PartitionLedger(First, () => Offset.Zero);
+            var judge = new LossJudge(ledger);
+            var truncated = ledger.Write(leader, BatchAt(offset: 0, epoch: 0))!;
+            for (var offset = 0; offset < 2; offset++) ledger.Write(leader, BatchAt(offset, epoch: 1))!.Copies.IsDestroyed = true;
+            ledger.Commit(leader, new(1), highWatermark: new(2), () => []);
+            if (isRolledBack) truncated.Copies.Accidental.Add(leader);
+            var image = new PartitionImage(0, [leader], Isr: [leader], leader, LeaderEpoch: new(2), PartitionEpoch: 0);
+            DataLoss late = new(DataLossCause.AllReplicasIncomplete, From: new(1), To: new(2));
+            Assert.Null(judge.Changes(image with { Health = image.Health with { Losses = [late] } }));
+            Assert.Null(judge.Rewinds(leader, new(2), end: Offset.Zero));
+            return judge.Unreported();
+        }
     }
 
     private static RawBatch BatchAt(long offset, int epoch)

@@ -14,6 +14,9 @@ internal sealed class LossJudge(PartitionLedger ledger)
     /// <summary>The revoked batches that the controller must report.</summary>
     private readonly List<WrittenBatch> _owed = [];
 
+    /// <summary>The revoked batches in whose place a rolled-back leader has the records that it had truncated.</summary>
+    private readonly HashSet<WrittenBatch> _masked = [];
+
     /// <summary>The replicas that the controller relied on before each leader epoch.</summary>
     private readonly Dictionary<Epoch, BrokerId[]> _eligibleBefore = [];
 
@@ -50,6 +53,9 @@ internal sealed class LossJudge(PartitionLedger ledger)
             else if (!IsGone(batch) && !IsUnclean(batch))
                 violation ??= $"broker {leader} leads {ledger.Partition} in epoch {epoch} without {batch}, although {batch.Copies}";
             else if (ledger.Needed(batch).Any()) _owed.Add(batch);
+            if (ledger.All.Any(rival => rival.State != BatchState.Committed && rival.Copies.Accidental.Contains(leader)
+                && rival.Overlaps(batch.Header.BaseOffset, batch.Header.NextOffset)))
+                _masked.Add(batch);
         }
         ledger.HasUnknowableLoss = UnknowableLosses > 0;
         ledger.Rewind(end, epoch);
@@ -111,9 +117,9 @@ internal sealed class LossJudge(PartitionLedger ledger)
 
     private bool IsUnclean(WrittenBatch batch) => HasEndedUncleanly(batch.CommittedIn);
 
-    /// <summary>A report without an end begins at the new leader's end. Only a replica that still has the batch can show that the leader
-    /// has other records in its place.</summary>
+    /// <summary>A report begins at the new leader's end. If the others have lost all files, or the leader is rolled back, only a replica
+    /// that still has the batch can show that the leader has other records in its place.</summary>
     private bool IsReported(WrittenBatch batch) => _reports.Any(report => report.Value > batch.CommittedIn
-        && (report.Key.From <= ledger.StartOf(batch) || (report.Key.To.IsNone && batch.Copies.IsDestroyed))
+        && (report.Key.From <= ledger.StartOf(batch) || (batch.Copies.IsDestroyed && (report.Key.To.IsNone || _masked.Contains(batch))))
         && batch.Header.NextOffset <= EndOf(report.Key.To));
 }
