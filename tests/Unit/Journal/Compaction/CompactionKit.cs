@@ -43,19 +43,18 @@ internal static class CompactionKit
         return true;
     }
 
-    public static List<KeyedRecord> Records(this PartitionLog log)
+    public static List<KeyedRecord> Records(this PartitionLog log) => [.. log.ReadAll().SelectMany(RecordsOf)];
+
+    public static List<KeyedRecord> RecordsOf(byte[] batch)
     {
         var found = new List<KeyedRecord>();
-        foreach (var batch in log.ReadAll())
+        using var records = RecordBatchReader.Open(batch, int.MaxValue);
+        foreach (var record in records)
         {
-            using var records = RecordBatchReader.Open(batch, int.MaxValue);
-            foreach (var record in records)
-            {
-                Assert.Equal(TestBatch.Time, record.TimestampMs);
-                foreach (var header in record.Headers) Assert.Equal("h", Encoding.UTF8.GetString(header.Key));
-                found.Add(new(
-                    record.Offset, Encoding.UTF8.GetString(record.Key), record.HasValue ? Encoding.UTF8.GetString(record.Value) : null));
-            }
+            Assert.Equal(TestBatch.Time, record.TimestampMs);
+            foreach (var header in record.Headers) Assert.Equal("h", Encoding.UTF8.GetString(header.Key));
+            found.Add(new(
+                record.Offset, Encoding.UTF8.GetString(record.Key), record.HasValue ? Encoding.UTF8.GetString(record.Value) : null));
         }
         return found;
     }

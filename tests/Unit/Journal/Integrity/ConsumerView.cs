@@ -8,6 +8,7 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
+using static ActorBroker.Tests.Unit.Journal.Compaction.CompactionKit;
 
 namespace ActorBroker.Tests.Unit.Journal.Integrity;
 
@@ -69,14 +70,5 @@ internal static class ConsumerView
             each.ProducerId == header.ProducerId && each.FirstOffset <= header.BaseOffset && header.BaseOffset < each.LastOffset);
         if (!header.Attributes.IsControl && !isAborted) found.AddRange(RecordsOf(batch).Where(record => record.Offset >= from));
         return header.NextOffset;
-    }
-
-    private static List<KeyedRecord> RecordsOf(byte[] batch)
-    {
-        List<KeyedRecord> found = [];
-        using var records = RecordBatchReader.Open(batch, int.MaxValue);
-        foreach (var record in records)
-            found.Add(new(record.Offset, Encoding.UTF8.GetString(record.Key), Encoding.UTF8.GetString(record.Value)));
-        return found;
     }
 }
