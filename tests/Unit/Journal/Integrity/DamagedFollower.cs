@@ -192,7 +192,7 @@ internal sealed class DamagedFollower : IDisposable
         }
     }
 
-    /// <summary>Other processes use some files, or the disk is full. That leaves files which the log could not rename or remove.</summary>
+    /// <summary>Other processes use some files, or renames fail. That leaves files that the log could not rename or remove.</summary>
     private void WorkWithFailures()
     {
         var suffix = _random.GetItems([SegmentName.Log, SegmentName.Frames, SegmentName.Producers, ".1", ""], 1)[0];
@@ -250,7 +250,8 @@ internal sealed class DamagedFollower : IDisposable
         _disk.Files.CutPower(_random);
         History.Add("the power failed while the log was repaired");
         _checkpoint = checkpoint;
-        Open(promised: Offset.Zero); // The follower may have begun to copy the whole log again.
+        // The follower of a compacted log may have begun to copy the whole log again.
+        Open(promised: _config.CleanupCompact ? Offset.Zero : checkpoint.HighWatermark);
     }
 
     private void Open(Offset promised)

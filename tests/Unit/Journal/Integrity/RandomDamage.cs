@@ -1,4 +1,3 @@
-using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Tests.Unit.Journal.Support;
 
@@ -14,10 +13,12 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
 
     private readonly HashSet<string> _flipped = [];
     private readonly HashSet<string> _misdirectedTo = [];
+    private readonly HashSet<string> _hit = [];
     private Dictionary<string, byte[]> _backup = [];
     private bool _hasRolledBack;
 
-    public bool HasHitManifest { get; private set; }
+    /// <summary>True once both copies of the manifest have been damaged.</summary>
+    public bool HasHitManifest => _hit.IsSupersetOf(Manifests);
 
     public bool HasOldFrames { get; private set; }
 
@@ -27,11 +28,13 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
     /// <summary>True if a misdirected write may fit its new place, because the file was cut after it or its offset is corrupt.</summary>
     public bool MayHideGap { get; private set; }
 
-    private FaultyFileSystem Files => disk.Files;
-
     /// <summary>True if the aborted transactions or the producer state may be from before a truncation, and the batches from after it, or
     /// the reverse.</summary>
     public bool MayHideAbort { get; private set; }
+
+    private FaultyFileSystem Files => disk.Files;
+
+    private string[] Manifests => [disk.ManifestPath(1), disk.ManifestPath(2)];
 
     /// <summary>Returns the contents of all files.</summary>
     public Dictionary<string, byte[]> Copy() => AllPaths().ToDictionary(path => path, Files.ReadAll);
@@ -45,7 +48,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
         var bytes = Files.ReadAll(path);
         var (at, length) = AnyUnit(path, bytes);
         var name = Path.GetFileName(path);
-        HasHitManifest |= name.StartsWith(ManifestFile.Name, StringComparison.Ordinal);
+        _hit.Add(path);
         switch (random.Next(10))
         {
             case 0:
@@ -62,7 +65,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
                 var old = Files.ReadAll(target);
                 var to = AnyUnit(target, old).At;
                 _misdirectedTo.Add(target);
-                HasHitManifest |= Path.GetFileName(target).StartsWith(ManifestFile.Name, StringComparison.Ordinal);
+                _hit.Add(target);
                 MayHideGap |= _flipped.Contains(path);
                 Files.Overwrite(path, at, new byte[length]);
                 Files.Overwrite(target, to, bytes.AsSpan(at, Math.Min(length, old.Length - to)));
@@ -77,7 +80,9 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
                 return $"{name} is lost";
             case 6:
                 var stem = name.Split('.')[0];
-                foreach (var each in AllPaths().Where(each => Path.GetFileName(each).Split('.')[0] == stem)) Files.Lose(each);
+                var group = AllPaths().FindAll(each => Path.GetFileName(each).Split('.')[0] == stem);
+                group.ForEach(Files.Lose);
+                _hit.UnionWith(group);
                 return $"{stem}.* are lost";
             case 7 when _backup.TryGetValue(path, out var earlier):
                 Files.Restore(path, earlier);
@@ -89,7 +94,7 @@ internal sealed class RandomDamage(TestDisk disk, Random random)
                 foreach (var each in AllPaths()) Files.Lose(each);
                 foreach (var (each, saved) in _backup) Files.Restore(each, saved);
                 MayHideAbort |= isOpen;
-                HasHitManifest |= isOpen; // The log goes on writing, and doesn't know that its manifest is outdated.
+                if (isOpen) _hit.UnionWith(Manifests); // The log goes on writing, and doesn't know that its manifest is outdated.
                 _hasRolledBack = true;
                 return "the folder is rolled back";
             case 9:
